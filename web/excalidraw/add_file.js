@@ -12,24 +12,33 @@ import { repairReferences, restoreAll } from './restore.js';
  *
  * @typedef {object} AddOptions
  * @property {import('./notices.js').Texts} [texts]
- * @property {() => {files: Map<string, string>, gone: Set<string>}} [stored] What the board knows beyond its editor: all images, and
+ * @property {() => {files: Map<string, string>, gone: Set<string>}} stored What the board knows beyond its editor: all images, and
  *     the ids of elements that were removed permanently.
+ * @property {(read: () => Promise<void>) => Promise<void>} receive Runs a function that gives a file to the editor. The board counts the file
+ *     as a waiting change until a reload would lose none of it, and then the promise resolves.
  */
 
 const PLAIN_BACKGROUND = '#ffffff';
 
+/** By API, the options of the board that the editor shows now. @type {WeakMap<Api, AddOptions>} */
+export const boards = new WeakMap();
+
 /**
- * Does what a drop of the file does. The editor must have loaded, and the person must be allowed to draw.
+ * Does what a drop of the file does. The editor must have loaded a board, and the person must be allowed to draw.
  *
  * @param {Api} api
  * @param {Blob} file A `.excalidraw`, or a PNG or SVG that was exported with "Embed scene".
- * @param {AddOptions} [options]
- * @returns {Promise<void>} Rejects if the file has no drawing, with a message for the person.
+ * @param {Pick<AddOptions, 'texts'>} [options] In place of those of the board.
+ * @returns {Promise<void>} Resolves when a node or the browser's storage has the whole drawing, with its images and its background.
+ *     Rejects if the file has no drawing, with a message for the person.
  */
-export async function addFile(api, file, options = {}) {
-  const drawing = await readDrawing(file);
-  if (!drawing) throw new Error(options.texts?.notADrawing ?? TEXTS.notADrawing);
-  addDrawing(api, drawing, options);
+export async function addFile(api, file, options) {
+  const board = { ...boards.get(api), ...options };
+  await board.receive(async () => {
+    const drawing = await readDrawing(file);
+    if (!drawing) throw new Error(board.texts?.notADrawing ?? TEXTS.notADrawing);
+    addDrawing(api, drawing, board);
+  });
 }
 
 /**
@@ -41,11 +50,11 @@ export async function addFile(api, file, options = {}) {
  * @param {AddOptions} options
  */
 export function addDrawing(api, drawing, { texts, stored }) {
-  const board = stored?.();
+  const board = stored();
   const { elements, empty } = restoreAll(drawing.elements);
-  const allowed = elements.filter(({ id }) => !board?.gone.has(id));
+  const allowed = elements.filter(({ id }) => !board.gone.has(id));
   const added = repairReferences(allowed, api.getSceneElements());
-  const { files, missing } = takeImages(added, drawing.files, api.getFiles(), board?.files);
+  const { files, missing } = takeImages(added, drawing.files, api.getFiles(), board.files);
   /** @type {Map<string, any>} */
   const scene = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
   for (const element of added) {
@@ -72,7 +81,7 @@ export function addDrawing(api, drawing, { texts, stored }) {
  * @param {import('./elements.js').Element[]} elements Their `fileId` may be changed.
  * @param {Record<string, any>} given Of the drawing.
  * @param {Record<string, {dataURL: string}>} present Of the editor.
- * @param {Map<string, string>} [stored] Of the board.
+ * @param {Map<string, string>} stored Of the board.
  * @returns {{files: any[], missing: number}}
  */
 function takeImages(elements, given, present, stored) {
@@ -81,7 +90,7 @@ function takeImages(elements, given, present, stored) {
   let missing = 0;
   for (const id of new Set(images.map(({ fileId }) => fileId))) {
     const file = repairFile({ created: Date.now(), ...given[id], id });
-    const isTaken = present[id] ? present[id].dataURL !== file?.dataURL : stored?.has(id);
+    const isTaken = present[id] ? present[id].dataURL !== file?.dataURL : stored.has(id);
     if (file) files.set(id, isTaken ? { ...file, id: randomClient() } : file);
     else if (!isTaken) ++missing;
   }

@@ -26,7 +26,7 @@ const PLACE_AND_TOOLS = /^(scroll[XY]|zoom|currentItem.*)$/;
  * @property {'opening' | 'live' | 'offline' | 'refused' | 'deleted'} connection
  * @property {string} [reason] Why the board is `offline` or `refused`, in English.
  * @property {string} [node] The id of the node to which the client is connected.
- * @property {number} waiting Changes and images that are not stored on enough nodes yet.
+ * @property {number} waiting Changes, images and dropped files that are not stored on enough nodes yet.
  * @property {number} [overdue] Those of them that are finished, and are only in this page since 5 s or longer: a reload would lose them.
  *     The binding tries again to hand them to the client.
  * @property {number} [copies] On how many nodes the last change is stored. Undefined before the first one.
@@ -62,6 +62,8 @@ export class ExcalidrawBinding {
   #overdue = new Overdue();
   #ends = [];
   #isClosed = false;
+  /** The number of files that are being added. */
+  #receiving = 0;
   #timers = new Map();
   #showMs = SHOW_MS;
   #copies;
@@ -202,7 +204,45 @@ export class ExcalidrawBinding {
 
   #guard(api) {
     const { excalidraw, texts } = this.#board;
-    excalidraw.guardInputs(api, { texts, stored: () => this.#versions.stored });
+    excalidraw.guardInputs(api, {
+      texts,
+      stored: () => this.#versions.stored,
+      receive: (read) => this.#receive(api, read),
+    });
+  }
+
+  /** Counts a file as a waiting change from before `read` gives it to an editor until a reload would lose none of it. */
+  async #receive(api, read) {
+    const until = async (isDone) => {
+      while (!this.#isClosed && componentOf(api) && !isDone())
+        await new Promise((resolve) => setTimeout(resolve, SHOW_MS));
+    };
+    ++this.#receiving;
+    this.#report();
+    try {
+      // A scene takes the background that it finds for the application's, and does not store it.
+      await until(() => [...this.#scenes.keys()].some((watch) => watch.api === api));
+      await read();
+      let isReported = false; // the editor reports its background and its images when React has rendered it
+      componentOf(api)?.setState({}, () => (isReported = true));
+      await until(() => isReported && this.#isKept);
+    } finally {
+      --this.#receiving;
+      this.#later('report', SHOW_MS);
+    }
+  }
+
+  /** Whether a node or the browser's storage has every finished change. */
+  get #isKept() {
+    if (this.#backgroundsChosen > 0 || this.#images.unkept.length > 0 || this.#client.state.unkept > 0) return false;
+    return [...this.#scenes.values()].every((scene) => !scene.changed.some(scene.isFinished));
+  }
+
+  /** The number of editors with a background that is not published yet. */
+  get #backgroundsChosen() {
+    return [...this.#scenes].filter(
+      ([{ api, isHeard }, scene]) => isHeard && scene.isBackgroundChosen(api.getAppState()),
+    ).length;
   }
 
   #forget(watch) {
@@ -264,7 +304,7 @@ export class ExcalidrawBinding {
       connection,
       reason: this.#reasonFor(connection),
       node: this.#client.state.node,
-      waiting: this.#unconfirmed + changed + this.#images.waiting,
+      waiting: this.#unconfirmed + changed + this.#backgroundsChosen + this.#images.waiting + this.#receiving,
       overdue: this.#overdue.count,
       copies: this.#copies,
       readOnly: this.#readOnly,
@@ -358,7 +398,7 @@ export class ExcalidrawBinding {
     }
     scene.watchHand(appState);
     this.#images.keep(elements, files, this.#versions.stored.files);
-    if (wasChanged !== changed.length) this.#later('report', SHOW_MS);
+    if (isChosen || wasChanged !== changed.length) this.#later('report', SHOW_MS);
     if (appState.editingTextElement) this.#later('storeText', STORE_TEXT_MS);
     if (isChosen || changed.some(scene.isFinished)) this.#later('store', STORE_MS);
     if (changed.length > 0) this.#later('tell', this.#people.pauseMs);

@@ -2,7 +2,7 @@
 // at once, and unknown types are dropped. Excalidraw has no hook for most of this, so this file wraps methods of the editor's component,
 // as of version 0.18.1. Saved files get back what was replaced.
 import { randomClient } from 'inkmesh-client';
-import { addDrawing } from './add_file.js';
+import { addDrawing, boards } from './add_file.js';
 import { drawingOf, libraryOf, readContent } from './drawing_file.js';
 import { stampsAfter } from './elements.js';
 import { notify } from './notices.js';
@@ -16,8 +16,6 @@ import { componentOf } from './undo.js';
  * @typedef {import('./add_file.js').AddOptions} AddOptions
  */
 
-/** By API, the options of the board that the editor shows now. @type {WeakMap<Api, AddOptions>} */
-const guarded = new WeakMap();
 /** Components, and actions, which all editors of a page share. */
 const wrapped = new WeakSet();
 
@@ -28,8 +26,8 @@ const wrapped = new WeakSet();
  * @param {AddOptions} options
  */
 export function guardInputs(api, options) {
-  if (!guarded.has(api)) guardApi(api);
-  guarded.set(api, options);
+  if (!boards.has(api)) guardApi(api);
+  boards.set(api, options);
   const component = componentOf(api);
   if (!component || wrapped.has(component)) return;
   wrapped.add(component);
@@ -83,7 +81,7 @@ function guardLibrary(owner, api) {
       if (!items) return source;
       const restored = items.map(({ elements }) => restoreAll(elements));
       const empty = restored.reduce((sum, item) => sum + item.empty, 0);
-      notify(api, guarded.get(api).texts, 'emptyLeftOut', empty);
+      notify(api, boards.get(api).texts, 'emptyLeftOut', empty);
       return items.map((item, i) => ({ ...item, elements: restored[i].elements }));
     };
     return update({ ...options, libraryItems: read });
@@ -112,14 +110,14 @@ function repaired(given) {
 function guardComponent(component, api) {
   wrap(component, 'addElementsFromPasteOrLibrary', (add, options) => {
     const { elements, empty } = restoreAll(options.elements);
-    notify(api, guarded.get(api).texts, 'emptyLeftOut', empty);
+    notify(api, boards.get(api).texts, 'emptyLeftOut', empty);
     if (elements.length > 0) add({ ...options, elements });
   });
 
   wrap(component, 'addMissingFiles', (add, given, ...rest) => {
     const all = Object.values(given);
     const files = all.flatMap((file) => repairFile(file) ?? []);
-    notify(api, guarded.get(api).texts, 'imagesMissing', all.length - files.length);
+    notify(api, boards.get(api).texts, 'imagesMissing', all.length - files.length);
     return add(files, ...rest);
   });
 
@@ -134,15 +132,17 @@ function guardComponent(component, api) {
     const { clientX, clientY } = event;
     const file = event.dataTransfer.files.item(0);
     if (!file) return drop(event);
-    const content = await readContent(file).catch(() => undefined); // the editor reports a file that cannot be read
-    const drawing = drawingOf(content);
-    if (drawing) return addDrawing(api, drawing, guarded.get(api));
-    if (libraryOf(content))
-      return component.library.updateLibrary({ libraryItems: file, merge: true, openLibraryMenu: true });
-    // An image, or a file that the editor refuses. The event has lost its data meanwhile.
-    const dataTransfer = new DataTransfer();
-    dataTransfer.items.add(file);
-    return drop({ clientX, clientY, dataTransfer });
+    return boards.get(api).receive(async () => {
+      const content = await readContent(file).catch(() => undefined); // the editor reports a file that cannot be read
+      const drawing = drawingOf(content);
+      if (drawing) return addDrawing(api, drawing, boards.get(api));
+      if (libraryOf(content))
+        return component.library.updateLibrary({ libraryItems: file, merge: true, openLibraryMenu: true });
+      // An image, or a file that the editor refuses. The event has lost its data meanwhile.
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(file);
+      return drop({ clientX, clientY, dataTransfer });
+    });
   });
   component.forceUpdate(); // React has the old listener for drops
 }

@@ -246,3 +246,24 @@ it('what careless programs write can be seen, selected and changed', async () =>
   });
   await sameSceneWhen([ann, bob], 'it has moved', (elements) => elements.some(({ x }) => x === 7));
 });
+
+it('a file is not called saved while it is read, nor before its image and its background are stored', async () => {
+  await ann.show(node.http, 'slow_file');
+  await ann.page.evaluate(() => {
+    const { arrayBuffer } = Blob.prototype;
+    const released = new Promise((resolve) => (globalThis.release = resolve));
+    File.prototype.arrayBuffer = function () {
+      return released.then(() => arrayBuffer.call(this));
+    };
+  });
+  await drop(ann, 'slow.excalidraw', fileOf([{ ...KINDS.image, id: 'image' }], { appState: { viewBackgroundColor: '#fcfcfb' } }));
+  await until('the file waits', async () => (await ann.state()).waiting === 1);
+  // The page leaves at the first moment at which nothing waits.
+  await ann.page.evaluate(async () => {
+    globalThis.release();
+    while (globalThis.inkmesh.state.waiting > 0) await new Promise((resolve) => setTimeout(resolve));
+    globalThis.inkmesh.client.close();
+  });
+  const { strokes } = await node.history('drawing_slow_file');
+  assert.deepEqual(new Set(strokes.map(({ data }) => data?.b ?? data?.f?.id ?? data?.e?.id)), new Set(['#fcfcfb', 'pixel', 'image']));
+});
