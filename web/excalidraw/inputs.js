@@ -4,7 +4,6 @@
 import { randomClient } from 'inkmesh-client';
 import { addDrawing, boards } from './add_file.js';
 import { drawingOf, libraryOf, readContent } from './drawing_file.js';
-import { stampsAfter } from './elements.js';
 import { notify } from './notices.js';
 import { isRecord } from './properties.js';
 import { differs, isStandIn, originalOf, repair, repairFile } from './repair.js';
@@ -62,7 +61,10 @@ function guardApi(api) {
     const present = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
     const ids = new Set();
     const elements = update.elements.filter(isRecord).map((given) => {
-      let element = nextVersion(present.get(given.id), given);
+      const known = present.get(given.id);
+      // An element that somebody is drawing may be incomplete.
+      const isKnown = given === known || (known && known.versionNonce === given.versionNonce && !differs(known, given));
+      let element = isKnown ? given : repaired(given);
       if (!element.id || ids.has(element.id)) element = { ...repaired(given), id: randomClient() };
       ids.add(element.id);
       return element;
@@ -86,16 +88,6 @@ function guardLibrary(owner, api) {
     };
     return update({ ...options, libraryItems: read });
   });
-}
-
-/** @param {any} known The element that the editor has with this id, if any. @param {any} given By the application. */
-function nextVersion(known, given) {
-  const hasKnownNonce = (/** @type {any} */ element) => known && known.versionNonce === element.versionNonce;
-  // An element that somebody is drawing may be incomplete.
-  if (given === known || (hasKnownNonce(given) && !differs(known, given))) return given;
-  const element = repaired(given);
-  // Only a new nonce makes the board store a change.
-  return hasKnownNonce(element) && differs(known, element) ? { ...element, ...stampsAfter(known.version) } : element;
 }
 
 /** The same object if it is sound: applications may change it in place later. @param {any} given */

@@ -239,12 +239,15 @@ it('what careless programs write can be seen, selected and changed', async () =>
   assert.deepEqual([renamed.groupIds, renamed.frameId, name.containerId], [['toString-'], null, renamed.id]);
   assert.deepEqual([arrow.startBinding.elementId, arrow.endBinding, elbow.points.length > 2], ['old', null, true]);
 
-  // An application changes an element, and leaves its version as it is.
+  // As in Excalidraw's own collaboration, an application's change without a new version stays in its window.
   await ann.page.evaluate(() => {
     const { excalidraw } = globalThis.inkmesh;
-    excalidraw.updateScene({ elements: excalidraw.getSceneElements().map((one) => (one.id === 'orphan' ? { ...one, x: 7 } : one)) });
+    const moved = (one) => ({ orphan: { ...one, x: 7 }, old: { ...one, x: 8, version: one.version + 1, versionNonce: 1234 } })[one.id] ?? one;
+    excalidraw.updateScene({ elements: excalidraw.getSceneElements().map(moved) });
   });
-  await sameSceneWhen([ann, bob], 'it has moved', (elements) => elements.some(({ x }) => x === 7));
+  const places = () => bob.page.evaluate(() => globalThis.inkmesh.excalidraw.getSceneElements().map(({ x }) => x));
+  await until('the new version has arrived', async () => (await places()).includes(8));
+  assert.ok(!(await places()).includes(7));
 });
 
 it('a file is not called saved while it is read, nor before its image and its background are stored', async () => {
