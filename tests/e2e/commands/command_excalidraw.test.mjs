@@ -211,8 +211,8 @@ it('an import says which elements the board shows as stand-ins and which it left
   const points = Array.from({ length: 9_000 }, (_, i) => [i + 0.123_456, 0]);
   const elements = [note, shape('page', 'iframe', 200, 0), shape('long', 'line', 0, 200, { points }), shape('blank', 'text', 0, 0, { text: '' })];
   const file = await save('notes.excalidraw', drawing(elements));
-  const said = await succeed('import', cluster.nodes[0].http, channel, file);
-  assert.match(said, /added 3 elements[^]*a dashed box in place of 2 elements[^]*left out 1 empty element/);
+  const report = await succeed('import', cluster.nodes[0].http, channel, file);
+  assert.match(report, /added 3 elements[^]*a dashed box in place of 2 elements[^]*left out 1 empty element/);
   assert.doesNotMatch(await succeed('import', cluster.nodes[0].http, channel, file), /added|dashed/);
   const { stdout } = await tool('export', cluster.nodes[0].http, channel);
   assert.match(stdout, /"baseHeight":80,.*"type":"stickynote"/);
