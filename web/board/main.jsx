@@ -2,7 +2,6 @@
 import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
-import { receiveFile } from '../boards/opened_file.js';
 import { addressOf, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
@@ -19,15 +18,14 @@ import { drawByKeyboard } from './keyboard.js';
 import { Library } from './library.js';
 import { useNewBoard } from './new_boards.js';
 import { Nodes } from './nodes.jsx';
+import { useOpenedFile } from './opened_file.js';
 import { OwnWords } from './own_words.js';
-import { addFile } from '../excalidraw/add_file.js';
 import { useInkmesh } from '../excalidraw/index.js';
 import { HistoryEntry } from '../history/menu.jsx';
 import { previewOf } from './preview.js';
 import { rescueShapes } from './rescue.js';
 import { keepView, recallView } from './view.js';
 
-const LOADING_MS = 50; // between two looks at whether the editor has loaded
 const FONTS_MS = 3_000; // after the board has opened
 
 const home = homeAddress();
@@ -146,9 +144,9 @@ function Board({ replace, layer }) {
   const [newBoard, newEncrypted] = [useNewBoard(frame, false), useNewBoard(frame, true)];
   connected = isLive ? client.state.url : undefined;
   const readOnly = props.viewModeEnabled === true;
-  useFrame({ drawing, excalidraw, state, readOnly, error });
+  const hasUnstoredFile = useOpenedFile(address.channel, { excalidraw, state, readOnly, frame, texts });
+  useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile });
   useFonts(isLive);
-  useOpenedFile(excalidraw, !readOnly && (isLive || state.connection === 'offline'));
   const isPartMissing = usePartMissing();
   const hasHandwriting = useHandwriting(drawing) || state.handwritten;
   const [isHandwritingKnown, setIsHandwritingKnown] = useState(false);
@@ -241,21 +239,6 @@ function reload(href) {
   else location.assign(href);
 }
 
-/** Adds the file for which "Open a file" on the start page has created this board. */
-function useOpenedFile(excalidraw, mayDraw) {
-  const isAsked = useRef(false);
-  useEffect(() => {
-    if (!excalidraw || !mayDraw || isAsked.current) return;
-    isAsked.current = true;
-    const load = async (file) => {
-      while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
-      await addFile(excalidraw, file, { texts });
-    };
-    const tell = ({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity });
-    receiveFile(place, load, (title) => frame.rename(title)).catch(tell);
-  }, [excalidraw, mayDraw]);
-}
-
 /** Loads all fonts of the editor once the board is open. The page's node may be gone when somebody chooses one. */
 function useFonts(isOpen) {
   useEffect(() => {
@@ -294,7 +277,7 @@ function useHandwriting(drawing) {
 }
 
 /** Connects the board with the header, and with its entry on the start page. */
-function useFrame({ drawing, excalidraw, state, readOnly, error }) {
+function useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile }) {
   const [isComplete, setIsComplete] = useState(true);
   const [, setTitle] = useState(); // saved files have it as their name
   useEffect(() => {
@@ -306,9 +289,10 @@ function useFrame({ drawing, excalidraw, state, readOnly, error }) {
     drawing.subscription.on('live', ({ complete }) => setIsComplete(complete));
   }, [drawing]);
   useEffect(() => {
-    frame.showState({ ...state, readOnly: readOnly || !drawing, isIncomplete: !isComplete }, error);
+    const waiting = state.waiting || Number(hasUnstoredFile);
+    frame.showState({ ...state, waiting, readOnly: readOnly || !drawing, isIncomplete: !isComplete }, error);
     if (state.waiting > 0) frame.visit.changed(Date.now());
-  }, [drawing, state, readOnly, isComplete, error]);
+  }, [drawing, state, readOnly, isComplete, error, hasUnstoredFile]);
   useEffect(() => {
     if (!excalidraw) return;
     frame.visit.preview = () => previewOf(excalidraw, !encryption);

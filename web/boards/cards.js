@@ -53,27 +53,34 @@ function previewOf(entry, user) {
 }
 
 /**
- * @param {Entry} entry
+ * @param {Entry & {owner?: string}} entry
  * @param {import('../common/texts.js').Texts} texts
  * @param {(button: HTMLElement) => void} openMenu
  * @param {string} [user] Whose thumbnail it shows.
  */
 export function cardOf(entry, texts, openMenu, user) {
-  const { kind, key } = entry;
+  const { kind, key, owner } = entry;
   const at = timeOf(entry);
   const title = headingOf(entry, texts);
   const time = element('time', { dateTime: new Date(at).toISOString(), title: exact.format(at) }, timeInWords(at));
   const label = kind === 'encrypted' ? `${texts.board}, ${texts.encrypted}` : texts[kind];
   // Lists on the nodes have encrypted boards, but no keys.
   const isLocked = kind === 'encrypted' && !key;
+  const what = isLocked ? texts.keyElsewhere : label;
   const pin = element('span', { className: 'pinned', role: 'img', ariaLabel: texts.pinned }, icon('pin'));
   const content = [
     previewOf(entry, user),
     element('bdi', { className: 'heading', title }, title),
-    element('span', { className: 'facts' }, icon(kind), element('span', {}, isLocked ? texts.keyElsewhere : label)),
+    element(
+      'span',
+      { className: 'facts' },
+      icon(kind),
+      element('span', {}, ...(owner ? [element('bdi', {}, owner), ' · '] : []), what),
+    ),
     element('span', { className: 'facts' }, ...(entry.isPinned ? [pin] : []), time),
   ];
-  const link = isLocked ? element('div', { title: texts.keyElsewhereHint }) : element('a', { href: linkTo(entry) });
+  const locked = { title: texts.keyElsewhereHint, onclick: () => openMenu(button) }; // the menu says what to do
+  const link = isLocked ? element('div', locked) : element('a', { href: linkTo(entry) });
   link.className = 'open';
   link.append(...content);
   const about = {

@@ -7,7 +7,9 @@ import { ClusterTitles } from './cluster_titles.js';
 import { idOf } from './entries.js';
 
 const PAGE_ENTRIES = 48;
+const DESCRIBED_MAX = 10_000;
 
+/** @typedef {import('./entries.js').Entry & {owner?: string}} Entry */
 /** @typedef {{path: string, prefix: string, after?: string}} Position */
 
 export class ClusterList {
@@ -27,6 +29,10 @@ export class ClusterList {
       this.#whenSeen.get(target)();
     }
   });
+  /** The cards that have come into view, by the id in the cluster's list. The search finds their titles and owners. @type {Map<string, Entry>} */
+  #described = new Map();
+  /** The ids of those that the search has found. @type {Set<string>} */
+  #found = new Set();
   /** The lists that have more. @type {Position[]} */
   #positions = [];
   #reading = new AbortController();
@@ -50,13 +56,18 @@ export class ClusterList {
     place.hidden = false;
   }
 
-  /** @param {string} query The beginning of a name. */
+  /** @param {string} query The beginning of a name, or a part of a title or owner that has been shown. */
   filter(query) {
     const prefix = query.trim();
     const boards = /^[\w.:-]{0,120}$/.test(prefix) ? [{ path: 'channels', prefix: BOARD_PREFIX + prefix }] : [];
     this.#positions = [...boards, { path: 'documents', prefix }];
     this.#watch.disconnect();
     this.#list.replaceChildren();
+    const wanted = prefix.toLowerCase();
+    const matches = (/** @type {Entry} */ { title, owner }) =>
+      wanted && [title, owner].some((text) => text?.toLowerCase().includes(wanted));
+    this.#found = new Set([...this.#described.keys()].filter((id) => matches(this.#described.get(id))));
+    for (const id of this.#found) this.#addCard(id, this.#described.get(id));
     void this.#showPage();
   }
 
@@ -100,15 +111,19 @@ export class ClusterList {
       const place = room === undefined ? boardOf(channel) : room && { kind: 'text', name: room };
       if (!place) continue; // no page has an address for it
       const entry = { ...known.get(idOf(place)), ...place, ...this.#access, addedAt: 0, changedAt: ts / 1_000 };
-      this.#addCard(entry);
+      if (!this.#found.has(idOf(place))) this.#addCard(idOf(place), entry);
     }
   }
 
-  /** @param {import('./entries.js').Entry} listed */
-  #addCard(listed) {
+  /** @param {string} id @param {Entry} listed */
+  #addCard(id, listed) {
     const card = element('li', { className: 'card' });
     const show = (/** @type {typeof listed | undefined} */ entry) => {
-      if (!entry) return card.remove();
+      if (!entry) {
+        this.#described.delete(id);
+        return card.remove();
+      }
+      if (this.#described.has(id)) this.#described.set(id, entry);
       const focused = [...card.children].indexOf(document.activeElement);
       const openMenu = (/** @type {HTMLElement} */ button) => this.#menu.open(button, { entry, changed: show });
       card.replaceChildren(...cardOf({ ...entry, isPinned: false }, this.#texts, openMenu).children);
@@ -116,15 +131,15 @@ export class ClusterList {
     };
     show(listed);
     this.#list.append(card);
-    if (listed.kind === 'encrypted') return;
-    this.#whenSeen.set(card, () =>
-      this.#titles
-        .titleOf(listed, () => card.isConnected)
-        .then(
-          (title) => title && title !== listed.title && show({ ...listed, title }),
-          (error) => console.warn('inkmesh: no title:', error),
-        ),
-    );
+    if (this.#found.has(id)) return;
+    const describe = async () => {
+      const facts = await this.#titles.describe(listed, () => card.isConnected);
+      if (!facts) return;
+      const entry = { ...listed, ...facts, title: facts.title || listed.title };
+      if (this.#described.size < DESCRIBED_MAX) this.#described.set(id, entry);
+      if (entry.owner || entry.title !== listed.title) show(entry);
+    };
+    this.#whenSeen.set(card, () => describe().catch((error) => console.warn('inkmesh: no title:', error)));
     this.#watch.observe(card);
   }
 }

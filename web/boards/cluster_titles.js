@@ -1,4 +1,4 @@
-// The titles for an administrator's list, which has only names. It asks for one drawing at a time, and reads a bounded part of each.
+// The titles and owners for an administrator's list, which has only names. It asks for one drawing at a time, and reads a bounded part of each.
 import { Drawing } from '../client/drawing.js';
 import { ownerOf } from '../common/session.js';
 import { cleanTitle } from '../common/title.js';
@@ -17,7 +17,7 @@ const OWNERS_MAX = 200;
 
 export class ClusterTitles {
   #token;
-  /** By owner, then by idOf(). @type {Map<string, Map<string, string>>} */
+  /** By prefix. `titles`: by idOf(). @type {Map<string, {owner?: string, titles: Map<string, string>}>} */
   #lists = new Map();
   /** @type {Promise<unknown>} */
   #reading = Promise.resolve();
@@ -28,32 +28,38 @@ export class ClusterTitles {
   }
 
   /**
-   * @param {Place} place Not encrypted.
+   * @param {Place} place
    * @param {() => boolean} isWanted Is asked when its turn has come.
-   * @returns {Promise<string>} Empty if there is none.
+   * @returns {Promise<{kind: Place['kind'], title: string, owner?: string} | undefined>} `kind`: `pad` if the owner has opened the
+   *     drawing only as a pad. `title`: empty if there is none, or it is encrypted.
    */
-  titleOf(place, isWanted) {
-    const read = async () => (isWanted() ? (await this.#listed(place)) || this.#stored(place) : '');
+  describe(place, isWanted) {
+    const read = async () => {
+      if (!isWanted()) return undefined;
+      const { owner, titles } = await this.#listOf(ownerOf(place.name));
+      const listed = placesOfDrawing(place).filter((one) => titles.has(idOf(one)));
+      const title = listed.map((one) => titles.get(idOf(one))).find(Boolean) ?? (await this.#stored(place));
+      return { kind: (listed[0] ?? place).kind, title, owner };
+    };
     return (this.#reading = this.#reading.then(read, read));
   }
 
-  /** @param {Place} place */
-  async #listed(place) {
-    const owner = ownerOf(place.name);
-    if (!owner) return undefined;
-    if (!this.#lists.has(owner)) {
+  /** @param {string | undefined} prefix */
+  async #listOf(prefix) {
+    if (!prefix) return { owner: undefined, titles: new Map() };
+    if (!this.#lists.has(prefix)) {
       if (this.#lists.size >= OWNERS_MAX) this.#lists.clear();
-      const listed = mergeList(await readList(owner, this.#token), [], owner);
-      this.#lists.set(owner, new Map(listed.map(({ merged }) => [idOf(merged), merged.title])));
+      const strokes = await readList(prefix, this.#token);
+      const titles = new Map(mergeList(strokes, [], prefix).map(({ merged }) => [idOf(merged), merged.title]));
+      this.#lists.set(prefix, { owner: strokes.find(({ user }) => user)?.user, titles });
     }
-    return placesOfDrawing(place)
-      .map((one) => this.#lists.get(owner).get(idOf(one)))
-      .find(Boolean);
+    return this.#lists.get(prefix);
   }
 
   /** @param {Place} place */
   async #stored(place) {
     const token = this.#token;
+    if (place.kind === 'encrypted') return '';
     if (place.kind === 'text') return (await import('./edit_text.js')).readTitle({ ...place, token }, TEXT_BYTES_MAX);
     const drawing = new Drawing();
     drawing.add((await readHistory(pathOf(place), token, PAGES_MAX)).strokes);

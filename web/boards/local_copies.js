@@ -1,11 +1,10 @@
 // What the editors keep of a drawing in this browser: its copy, and changes and images that no node has confirmed.
-// client/storage.js and excalidraw/images.js describe the records.
+// client/storage.js, excalidraw/images.js and opened_file.js describe the records.
 import { promisifyRequest } from 'idb-keyval';
 import { boardOf, channelOf } from '../common/address.js';
 import { recall, remember } from '../common/memory.js';
 import { lastView, setLastView } from '../common/views.js';
 import { allRecords, removeAllEntries, textDatabase } from './entries.js';
-import { dropFile } from './opened_file.js';
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
@@ -14,6 +13,7 @@ const STORES = [
   { database: 'inkmesh', store: 'outbox', isUnsaved: true, channel: (_, publish) => publish.channel },
   { database: 'inkmesh', store: 'copies', isUnsaved: false, channel: ([, channel]) => channel },
   { database: 'inkmesh-images', store: 'unsent', isUnsaved: true, channel: ([channel]) => channel },
+  { database: 'inkmesh-opened', store: 'files', isUnsaved: true, channel: (channel) => channel },
 ];
 
 /** @param {string} name @returns {Promise<IDBDatabase | undefined>} Undefined if the database does not exist. */
@@ -97,5 +97,5 @@ export async function removeCopies(entries, owner) {
 /** Removes all that this browser keeps for a person who has signed out. @param {string} user */
 export async function removeAllOf(user) {
   const entries = await allRecords(user);
-  await Promise.all([removeCopies(entries, user), removeAllEntries(user), dropFile()]);
+  await Promise.all([removeCopies(entries, user), removeAllEntries(user)]);
 }

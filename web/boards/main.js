@@ -115,6 +115,7 @@ function showTools() {
   newLinks.show(newest.length === 0 && !shownUser); // her boards may still be on their way
   search.hidden = newest.length === 0 && !$('door').hidden;
   setText(listTools.hint, shownUser ? texts.listHintOwn : texts.listHint);
+  listTools.hint.hidden = rights.hasSignIn && !newest.some((entry) => entry.key || entry.token);
   // With sign-in, a name alone opens nothing.
   $('by-name').hidden = rights.hasSignIn && !token && !rights.cluster.open?.length;
   $('guests').hidden = guests.entries.length === 0;
@@ -148,7 +149,8 @@ async function sync() {
     syncedUser = user;
     if ($('message').textContent.startsWith(texts.listOffline)) say('');
   } catch (error) {
-    if (!$('message').textContent) setText($('message'), `${texts.listOffline} (${error.message})`);
+    const reason = error.code === 'unavailable' ? '' : ` (${error.message})`;
+    if (!$('message').textContent) setText($('message'), texts.listOffline + reason);
   }
   await show();
 }

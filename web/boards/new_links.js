@@ -44,8 +44,9 @@ export class NewLinks {
     /** @param {File} file It is checked here, so that a wrong file leaves no empty board. */
     const open = async (file) => {
       say('');
-      const { readDrawing } = await import('../excalidraw/drawing_file.js');
-      if (!(await readDrawing(file))) return say(texts.notADrawing);
+      const { drawingOf, libraryOf, readContent } = await import('../excalidraw/drawing_file.js');
+      const content = await readContent(file);
+      if (!drawingOf(content)) return say(libraryOf(content) ? texts.isLibrary : texts.notADrawing);
       const board = rights.newPlace('board');
       await leaveFile(file, board);
       return location.assign(linkTo(board));

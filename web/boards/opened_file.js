@@ -1,33 +1,21 @@
-// "Open a file": the start page leaves the file in IndexedDB, and the page of the new board takes it from there.
+// "Open a file": the start page leaves the file in IndexedDB, where it stays until the page of the new board has stored all of it.
 import { createStore, del, get, set } from 'idb-keyval';
-import { cleanTitle } from '../common/title.js';
-import { idOf } from './entries.js';
+import { channelOf } from '../common/address.js';
 
-/** Only the last file is kept. */
-const KEY = 'file';
+/** By channel. local_copies.js counts them as unsaved changes. */
 const FILES = createStore('inkmesh-opened', 'files');
 
-/** @typedef {import('./entries.js').Place} Place */
-
-/** @param {File} file @param {Place} place The new board. */
-export async function leaveFile(file, place) {
+/** @param {File} file @param {import('./entries.js').Place} board */
+export async function leaveFile(file, board) {
   const bytes = await file.arrayBuffer(); // private windows of Safari cannot store a File
-  await set(KEY, { id: idOf(place), name: file.name, bytes }, FILES);
+  await set(channelOf(board.name, false), { name: file.name, bytes }, FILES);
 }
 
-export const dropFile = () => del(KEY, FILES);
-
-/**
- * Does nothing unless a file waits for this board.
- *
- * @param {Place} place
- * @param {(file: File) => Promise<unknown>} load Adds the file's drawing to the board.
- * @param {(title: string) => void} rename
- */
-export async function receiveFile(place, load, rename) {
-  const left = await (async () => get(KEY, FILES))().catch(() => undefined); // without storage, no file can wait
-  if (left?.id !== idOf(place)) return;
-  await dropFile(); // a reload must not add it again
-  rename(cleanTitle(left.name.replace(/(\.(excalidraw|json|txt|png|svg))+$/i, '')));
-  await load(new File([left.bytes], left.name));
+/** @param {string} channel @returns {Promise<File | undefined>} Never rejects. */
+export async function waitingFile(channel) {
+  const left = await (async () => get(channel, FILES))().catch(() => undefined); // without storage, no file can wait
+  return left && new File([left.bytes], left.name);
 }
+
+/** @param {string} channel */
+export const dropFile = (channel) => del(channel, FILES);

@@ -19,7 +19,7 @@ const atLeast = (right) => RIGHTS.slice(RIGHTS.indexOf(right));
 
 export class Rights {
   /**
-   * What the cluster has said last, so that the page looks the same at once and offline. `open` has the kinds that anybody may create.
+   * The cluster's last answer, so that the page looks the same at once and offline. `open` has the kinds that anybody may create.
    *
    * @type {Partial<import('../common/session.js').Access> & {open?: Place['kind'][]}}
    */

@@ -69,7 +69,7 @@ export class Credential {
    * The owner's token, renewed if that is due.
    *
    * @param {boolean} [wasRefused] As for personalToken().
-   * @returns {Promise<string | undefined>} Undefined once she is signed out, whoever has signed in since.
+   * @returns {Promise<string | undefined>} Undefined once she is signed out, even if somebody else has signed in.
    */
   async personal(wasRefused = false) {
     if (this.owner && this.owner.id === currentPerson()?.id) await personalToken(wasRefused);

@@ -102,6 +102,7 @@ export class LinkSource {
     const isOpen = this.makesLinks && this.#anonymous !== 'none';
     return [
       { text: isOpen && texts[this.#anonymous === 'read' ? 'openView' : 'openEdit'], isWarning: true },
+      { text: this.makesLinks && 'channel' in this.#credential.drawing && texts.shareHistory, isWarning: false },
       { text: this.#isEncrypted && texts.onlyKey, isWarning: false },
     ].filter(({ text }) => text);
   }

@@ -73,6 +73,7 @@ it('the front door says how to get in, and nobody sees the boards of the person 
   await post(`${http}/channels/drawing_${ann.prefix}trip/strokes`, ann.token, { client: 'test', op: 1, data: line });
   await open(`${http}/pad?board=${ann.prefix}trip#token=${link}`);
   await page.locator('.mark', { hasText: 'view only' }).waitFor();
+  assert.equal(await page.locator('#undo').isVisible(), false);
   await page.getByRole('link', { name: 'Your boards' }).click();
   await shows(page, [`${ann.prefix}trip`]);
   assert.deepEqual(await menuOf(page, `${ann.prefix}trip`), ['Pin', 'Forget']);
@@ -156,10 +157,27 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   const hasPhoto = () => page.waitForFunction((wanted) => globalThis.inkmesh.excalidraw.getFiles().dot?.dataURL === wanted, PIXEL);
   await openFile(FILE.slice(0, -9));
   await says(page, 'not an Excalidraw drawing');
+  await openFile('{"type": "excalidrawlib", "libraryItems": []}');
+  await says(page, 'library of shapes');
+  // She moves a shape and leaves before the image is stored anywhere. The next visit adds only what is missing.
+  await page.route('**/files', (route) => route.abort());
   await openFile(FILE);
   await laptop.live();
   await laptop.holds(2);
-  await laptop.saved();
+  await page.evaluate(() => {
+    const { excalidraw } = globalThis.inkmesh;
+    const [box, photo] = excalidraw.getSceneElements();
+    excalidraw.updateScene({ elements: [{ ...box, x: 777, version: box.version + 1, versionNonce: 7 }, photo] });
+  });
+  const channel = `drawing_${new URL(page.url()).searchParams.get('board')}`;
+  await until('the move is stored', async () => (await strokesOf(channel)).some(({ data }) => data?.e?.x === 777));
+  await goHome(page);
+  await page.evaluate(() => new Promise((resolve) => (indexedDB.deleteDatabase('inkmesh-images').onsuccess = () => resolve())));
+  await page.unroute('**/files');
+  await page.getByRole('link', { name: /Fractions.*not saved/ }).click();
+  await saved(page);
+  assert.ok((await strokesOf(channel)).some(({ data }) => data?.f?.id === 'dot'));
+  assert.equal(await page.evaluate(() => globalThis.inkmesh.excalidraw.getSceneElements()[0].x), 777);
   const name = new URL(page.url()).searchParams.get('board');
 
   await phone.page.goto(`${http}/boards#sign-in=${eve.token}`);
@@ -184,7 +202,9 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
 
   await comeBack(phone.page);
   await shows(phone.page, ['Encrypted board', 'Fractions', 'Minutes']);
-  await phone.page.getByText('Key not on this device').waitFor();
+  await phone.page.getByText('Key not on this device').click();
+  await phone.page.getByText('Open its link once').waitFor();
+  await phone.page.keyboard.press('Escape');
   assert.deepEqual(await menuOf(phone.page, 'Encrypted board'), ['Pin', 'Delete']);
   assert.deepEqual(await menuOf(phone.page, 'Fractions'), ['Rename', 'Duplicate', 'Pin', 'Delete']);
   await retitle(phone.page, 'Minutes', 'Duplicate', 'Agenda');
@@ -233,5 +253,8 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   await until('nothing of hers is left', async () => !new RegExp(`${eve.prefix}|eyJ|Halves|Apples|data:image`).test(await everythingKept(laptop)));
   await page.goto(`${cluster.nodes[1].http}/boards#token=${cluster.adminToken}`);
   for (const title of ['Halves', 'Minutes']) await page.locator('#all .heading', { hasText: title }).waitFor();
+  await page.locator('#all .card', { hasText: /Halves.*eve/ }).waitFor();
+  await page.fill('#search', 'halves');
+  await shows(page, ['Halves'], '#all');
   assert.deepEqual([laptop.errors, phone.errors], [[], []]);
 });

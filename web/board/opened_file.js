@@ -1,0 +1,62 @@
+// Adds the file for which "Open a file" on the start page has created this board. A visit that ends too early is finished by the next.
+import { useEffect, useState } from 'react';
+import { dropFile, waitingFile } from '../boards/opened_file.js';
+import { addFile } from '../excalidraw/add_file.js';
+import { readDrawing } from '../excalidraw/drawing_file.js';
+
+const LOADING_MS = 50; // between two looks at whether the editor has loaded
+
+/** @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api */
+
+/**
+ * What the board has already stays as it is, because people may have changed it since an earlier visit.
+ *
+ * @param {Api} excalidraw
+ * @param {File} file
+ * @param {import('../common/texts.js').Texts} texts
+ */
+async function addMissing(excalidraw, file, texts) {
+  const drawing = await readDrawing(file);
+  if (!drawing) throw new Error(texts.notADrawing);
+  while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
+  const present = new Map(excalidraw.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
+  const elements = drawing.elements.map((element) => present.get(element?.id) ?? element);
+  const appState = excalidraw.getAppState().viewBackgroundColor === '#ffffff' ? drawing.appState : {};
+  await addFile(excalidraw, new Blob([JSON.stringify({ type: 'excalidraw', ...drawing, elements, appState })]));
+}
+
+/**
+ * @param {string} channel
+ * @param {object} board
+ * @param {Api} [board.excalidraw]
+ * @param {import('../excalidraw/binding.js').BoardState} board.state
+ * @param {boolean} board.readOnly
+ * @param {import('../common/frame.js').Frame} board.frame
+ * @param {import('../common/texts.js').Texts} board.texts
+ * @returns {boolean} Whether a file is not stored yet.
+ */
+export function useOpenedFile(channel, { excalidraw, state, readOnly, frame, texts }) {
+  const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
+  const [step, setStep] = useState(/** @type {'waiting' | 'adding' | 'added'} */ ('waiting'));
+  useEffect(() => void waitingFile(channel).then(setFile), [channel]);
+
+  const mayAdd =
+    file && step === 'waiting' && excalidraw && !readOnly && ['live', 'offline'].includes(state.connection);
+  useEffect(() => {
+    if (!mayAdd) return;
+    setStep('adding');
+    if (!frame.title) frame.rename(file.name.replace(/(\.(excalidraw|json|txt|png|svg))+$/i, ''));
+    void addMissing(excalidraw, file, texts)
+      .catch(({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity }))
+      .then(() => setStep('added'));
+  }, [mayAdd, excalidraw, file, frame, texts]);
+
+  const isStored = file && step === 'added' && state.connection === 'live' && state.waiting === 0;
+  useEffect(() => {
+    if (!isStored) return;
+    void dropFile(channel)
+      .catch((error) => console.warn('inkmesh: the opened file stays in the browser:', error))
+      .then(() => setFile(undefined));
+  }, [isStored, channel]);
+  return file !== undefined;
+}
