@@ -1,6 +1,6 @@
 // Adds the file for which "Open a file" on the start page has created this board. A visit that ends too early is finished by the next.
 import { useEffect, useState } from 'react';
-import { dropFile, waitingFile } from '../boards/opened_file.js';
+import { dropFile, titleOf, waitingFile } from '../boards/opened_file.js';
 import { addFile } from '../excalidraw/add_file.js';
 import { readDrawing } from '../excalidraw/drawing_file.js';
 
@@ -45,7 +45,7 @@ export function useOpenedFile(channel, { excalidraw, state, readOnly, frame, tex
   useEffect(() => {
     if (!mayAdd) return;
     setStep('adding');
-    if (!frame.title) frame.rename(file.name.replace(/(\.(excalidraw|json|txt|png|svg))+$/i, ''));
+    if (!frame.title) frame.rename(titleOf(file));
     void addMissing(excalidraw, file, texts)
       .catch(({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity }))
       .then(() => setStep('added'));

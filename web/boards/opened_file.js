@@ -1,14 +1,25 @@
 // "Open a file": the start page leaves the file in IndexedDB, where it stays until the page of the new board has stored all of it.
 import { createStore, del, get, set } from 'idb-keyval';
 import { channelOf } from '../common/address.js';
+import { cleanTitle } from '../common/title.js';
+import { changeEntry } from './entries.js';
 
 /** By channel. local_copies.js counts them as unsaved changes. */
 const FILES = createStore('inkmesh-opened', 'files');
 
-/** @param {File} file @param {import('./entries.js').Place} board */
-export async function leaveFile(file, board) {
+/** @param {File} file */
+export const titleOf = ({ name }) => cleanTitle(name.replace(/(\.(excalidraw|json|txt|png|svg))+$/i, ''));
+
+/**
+ * Also adds the board's card, so that the file can be found if its page is left before it has loaded.
+ *
+ * @param {File} file
+ * @param {import('./entries.js').Place} board
+ */
+export async function leaveFile(file, { kind, name, token, stay }) {
   const bytes = await file.arrayBuffer(); // private windows of Safari cannot store a File
-  await set(channelOf(board.name, false), { name: file.name, bytes }, FILES);
+  await set(channelOf(name, false), { name: file.name, bytes }, FILES);
+  await changeEntry({ kind, name }, () => ({ kind, name, token, stay, title: titleOf(file), addedAt: Date.now() }));
 }
 
 /** @param {string} channel @returns {Promise<File | undefined>} Never rejects. */

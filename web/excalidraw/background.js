@@ -6,6 +6,8 @@ export class Background {
   /** Of the editor, while nobody has chosen one. */
   #plain;
   #shown;
+  /** The colours that the editor was given, and that React has not rendered yet. Until then it reports the one before. */
+  #unrendered = 0;
 
   /**
    * Shows the chosen colour, unless this person has chosen another one since.
@@ -24,7 +26,7 @@ export class Background {
 
   /** Whether this person has chosen a colour that take() has not returned yet. */
   isChosen({ viewBackgroundColor }) {
-    return this.#shown !== undefined && viewBackgroundColor !== this.#shown;
+    return this.#shown !== undefined && this.#unrendered === 0 && viewBackgroundColor !== this.#shown;
   }
 
   /** @returns {string} The chosen colour. */
@@ -41,5 +43,9 @@ export class Background {
   #set(api, color) {
     this.#shown = color;
     api.updateScene({ appState: { viewBackgroundColor: color }, captureUpdate: 'NEVER' });
+    const component = componentOf(api);
+    if (!component) return;
+    ++this.#unrendered;
+    component.setState({}, () => --this.#unrendered);
   }
 }

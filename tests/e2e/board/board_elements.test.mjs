@@ -269,4 +269,17 @@ it('a file is not called saved while it is read, nor before its image and its ba
   });
   const { strokes } = await node.history('drawing_slow_file');
   assert.deepEqual(new Set(strokes.map(({ data }) => data?.b ?? data?.f?.id ?? data?.e?.id)), new Set(['#fcfcfb', 'pixel', 'image']));
+
+  // Nothing waits at a reader who only shows that background. Otherwise opening a board would count as changing it.
+  await bob.page.addInitScript(() => {
+    let shown;
+    const set = (value) => {
+      shown = value;
+      globalThis.mostWaiting = Math.max(globalThis.mostWaiting ?? 0, value.state.waiting);
+    };
+    Object.defineProperty(globalThis, 'inkmesh', { get: () => shown, set });
+  });
+  await bob.show(node.http, 'slow_file');
+  await bob.page.waitForFunction(() => globalThis.inkmesh.excalidraw.getAppState().viewBackgroundColor === '#fcfcfb' && globalThis.inkmesh.state.waiting === 0);
+  assert.equal(await bob.page.evaluate(() => globalThis.mostWaiting), 0);
 });

@@ -161,7 +161,12 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   await says(page, 'library of shapes');
   // She moves a shape and leaves before the image is stored anywhere. The next visit adds only what is missing.
   await page.route('**/files', (route) => route.abort());
+  // But first the board's page does not load at all.
+  await page.route('**/?board=*', (route) => route.fulfill({ contentType: 'text/html', body: '' }), { times: 1 });
   await openFile(FILE);
+  await page.waitForURL(/board=/);
+  await page.goBack();
+  await page.getByRole('link', { name: /Fractions.*not saved/ }).click();
   await laptop.live();
   await laptop.holds(2);
   await page.evaluate(() => {
