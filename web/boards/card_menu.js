@@ -143,17 +143,18 @@ export class CardMenu {
       addedAt: Date.now(),
       changedAt: Date.now(),
     };
-    const key = await withProgress(texts, texts.duplicate, async (progress) => {
+    await withProgress(texts, texts.duplicate, async (progress) => {
       const [from, to] = [await this.#withToken(entry, 'read'), await this.#withToken(copy, 'write')];
       try {
-        return await (await editorOf(entry)).duplicate(from, to, title, progress);
+        const key = await (await editorOf(entry)).duplicate(from, to, title, progress);
+        // Before the dialog closes and lets her leave the page: the entry has the only copy of the key.
+        await changeEntry(copy, () => withTitle({ ...copy, key }, title), user);
       } catch (error) {
         // Without the right to delete it, the part stays on the nodes, in nobody's list.
         this.#deleteOnNodes(copy).catch((failure) => console.warn('inkmesh: a partial copy stays:', failure));
         throw error;
       }
     });
-    await changeEntry(copy, () => withTitle({ ...copy, key }, title), user);
     await keepThumbnail(copy, await thumbnailOf(entry, source), user);
   }
 

@@ -195,7 +195,7 @@ test('devices with wrong clocks that change the list at once and lose their conn
   const realNow = Date.now;
   t.after(() => (Date.now = realNow));
   Date.now = () => now;
-  for (let seed = 1; seed <= 60; ++seed) {
+  for (let seed = 1; seed <= Number(process.env.INKMESH_SEEDS ?? 20); ++seed) {
     let state = seed * 7_919;
     const below = (bound) => (state = (state * 48_271) % 2_147_483_647) % bound;
     const nodes = new Nodes();

@@ -225,6 +225,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
 
   await cluster.nodes[0].kill();
   await retitle(phone.page, 'Fractions 7c', 'Rename', 'Halves');
+  await shows(phone.page, ['Agenda $&', 'Encrypted board', 'Fractions', 'Halves', 'Minutes']);
   await choose(phone.page, 'Fractions', 'Delete');
   await phone.page.locator('dialog .danger').dispatchEvent('click', { detail: 2 }); // the rest of a double click confirms nothing
   await phone.page.getByText('permanently and for everybody').waitFor();
@@ -238,6 +239,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   assert.doesNotMatch(await everythingKept(laptop), new RegExp(name));
 
   await retitle(page, 'Secret', 'Duplicate', 'Second secret');
+  await shows(page, ['Agenda $&', 'Halves', 'Minutes', 'Second secret', 'Secret']);
   for (const [title, count] of [['Halves', 2], ['Second secret', 1]]) {
     await page.getByRole('link', { name: title }).click();
     await laptop.live();

@@ -24,12 +24,16 @@ async function open(page, path) {
 test('only people who may draw on the copy are offered an encrypted one', async () => {
   for (const [page, right, count] of [
     [eve, 'read', 0],
-    [ann, 'write', 1],
+    [ann, 'write', 2],
   ]) {
+    await page.route('**/access*', (route) =>
+      route.fulfill({ json: { auth: true, sign_in: 'off', anonymous: 'none' } }),
+    );
     await open(page, `?board=plan#token=${tokenFor({ 'drawing_*': right })}`);
     await page.click('[data-testid="main-menu-trigger"]');
-    await page.getByText('New encrypted board').waitFor();
-    assert.equal(await page.getByText('Encrypted copy of this board').count(), count, right);
+    await page.getByRole('link', { name: 'Handwriting pad' }).waitFor();
+    assert.equal(await page.getByText(/New encrypted board|Encrypted copy of this board/).count(), count, right);
+    await page.unroute('**/access*');
   }
 });
 
