@@ -34,6 +34,7 @@ export function editedInitFile({ initFile, members, lab, access, balancer, setti
   const edited = initFile
     .replace(ENTRY, editEntry)
     .replace(/^ {4}- .*token\.secret.*\n/m, access.issuers.map(({ yaml }) => `    - ${yaml}\n`).join(''))
+    .replace(/^ {2}sign_in:.*\n/m, '') // a back end signs all tokens here, and the nodes of an upgrade begin as 0.4.0, which refuses this key
     .replaceAll(`https://${NAME}`, balancer.http)
     .replace('/etc/inkmesh', lab.folder)
     .replace('/var/lib/inkmesh/{node}', `${lab.folder}/{node}/store`);

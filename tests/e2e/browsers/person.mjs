@@ -1,7 +1,7 @@
 // Somebody at a browser, with a pointer and a keyboard.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
-import { Pointer } from 'selenium-webdriver/lib/input.js';
+import { Key, Pointer } from 'selenium-webdriver/lib/input.js';
 import { PATIENCE_MS, until } from '../support/process.mjs';
 
 const POLL_MS = 100;
@@ -77,6 +77,13 @@ export class Person {
 
   async click(selector, text = '') {
     await this.drag([await this.until(`${selector} "${text}" can be clicked`, centreOf, selector, text)]);
+  }
+
+  /** Presses a button with Enter. Firefox's driver makes a double click of any two clicks within 640 ms, and that confirms nothing. */
+  async confirm(selector, text) {
+    const [x, y] = await this.until(`${selector} "${text}" can be pressed`, centreOf, selector, text);
+    await this.run((...place) => document.elementFromPoint(...place).closest('button').focus(), x, y);
+    await this.type(Key.RETURN);
   }
 
   /** @param {number[][]} points @param {'mouse' | 'touch' | 'pen'} [kind] */

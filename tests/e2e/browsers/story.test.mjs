@@ -149,7 +149,7 @@ describe(`a lesson in ${browser}`, () => {
     await teacher.click('.made-link.write fieldset:enabled button', 'Reset link');
     await teacher.sees('.made-link.write .question', 'stop working at once');
     await picture('reset-question', teacher);
-    await teacher.click('.made-link.write .question button', 'Reset link');
+    await teacher.confirm('.made-link.write .question button', 'Reset link');
     await teacher.sees('.made-link.write [role=status]', 'The old link no longer works');
     await picture('reset-done', teacher);
     await pupil.sees('#gate', 'This link no longer works');
@@ -169,7 +169,7 @@ describe(`a lesson in ${browser}`, () => {
     await chooseInMenu('Rename');
     await phone.fill('dialog input', 'Fractions 7b');
     await picture('rename', phone);
-    await phone.click('dialog .choices button', 'Rename');
+    await phone.confirm('dialog .choices button', 'Rename');
     await phone.sees('#own .card .heading', 'Fractions 7b');
     await teacher.sees('#title', 'Fractions 7b');
   });
@@ -178,7 +178,7 @@ describe(`a lesson in ${browser}`, () => {
     await chooseInMenu('Delete');
     await phone.sees('dialog', 'permanently');
     await picture('delete-question', phone);
-    await phone.click('dialog .choices button', 'Delete');
+    await phone.confirm('dialog .choices button', 'Delete');
     await phone.sees('#own', 'on all your devices');
     await picture('deleted-phone', phone);
     await teacher.sees('#gate', 'deleted for everybody');
