@@ -72,10 +72,12 @@ export class Notes extends Workload {
   }
 
   findSurvivors(host) {
-    const find = async ({ channel, writes, deletion }) => {
-      const { status, text } = await answerOf(host, `/channels/${channel}/strokes`);
-      if (status === 410) this.checker.survives(deletion.write);
-      else for (const { data } of JSON.parse(text).strokes) this.checker.survives(writes[data]);
+    const find = async (note) => {
+      // Its deletion may begin while this request is under way.
+      const { status, text } = await answerOf(host, `/channels/${note.channel}/strokes`);
+      if (status !== 410) for (const { data } of JSON.parse(text).strokes) this.checker.survives(note.writes[data]);
+      else if (note.deletion) this.checker.survives(note.deletion.write);
+      else this.checker.violation(`${note.channel} at ${host.id}: 410, but nobody has deleted it`, { answer: text });
     };
     return Promise.all(this.notes.map(find));
   }
