@@ -40,11 +40,16 @@ function ask(texts, { action, subject, text, warnings, tone }, field) {
   // Enter in the field presses the first button that submits.
   const cancel = { type: /** @type {const} */ ('button'), className: 'control', autofocus: !field };
   const onclick = (/** @type {MouseEvent} */ event) => void (isRepeated(event) && event.preventDefault());
+  // Not `method="dialog"`, which Firefox 115 refuses under the page's policy for forms.
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    dialog.close('yes');
+  };
   const buttons = element(
     'div',
     { className: 'choices' },
     element('button', { ...cancel, onclick: () => dialog.close() }, texts.cancel),
-    element('button', { className: `control ${tone}`, value: 'yes', onclick }, action),
+    element('button', { className: `control ${tone}`, onclick }, action),
   );
   const dialog = element(
     'dialog',
@@ -52,7 +57,7 @@ function ask(texts, { action, subject, text, warnings, tone }, field) {
     element('h2', {}, action, ...(subject ? [': ', element('bdi', {}, subject)] : [])),
     ...(text ? [element('p', {}, text)] : []),
     ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
-    element('form', { method: 'dialog' }, field ?? '', buttons),
+    element('form', { onsubmit }, field ?? '', buttons),
   );
   return show(dialog);
 }
@@ -85,9 +90,9 @@ export async function askTitle(texts, question, value) {
 export async function withProgress(texts, action, work) {
   const bar = element('progress', { ariaLabel: action });
   const cancel = element(
-    'form',
-    { method: 'dialog', className: 'choices' },
-    element('button', { className: 'control' }, texts.cancel),
+    'div',
+    { className: 'choices' },
+    element('button', { className: 'control', onclick: () => dialog.close() }, texts.cancel),
   );
   const dialog = element('dialog', { className: 'panel', ariaLabel: action }, element('h2', {}, action), bar, cancel);
   const closing = new AbortController();
