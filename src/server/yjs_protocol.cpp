@@ -3,6 +3,9 @@
 //     /yjs/team%207?token=...   y-websocket: the address names the room, and may have a token
 //     /yjs                      Hocuspocus: each message begins with the name of a room, whose first message has a token
 //
+// A client that sends no token gets the rights of the handshake's Authorization header. A proxy may have added that header, so only
+// another handshake can renew its token: when that token ends, the connection is closed with a code after which clients come back.
+//
 // This file checks bytes and tokens, and turns them into the requests of document_requests.h. It answers nothing itself, but closes
 // connections.
 #include <algorithm>
@@ -46,6 +49,8 @@ constexpr std::size_t kExcessRoomsMax = 32;
 
 constexpr std::string_view kRoomForbidden = "the client may not open this room any more";
 constexpr std::string_view kAuthIsNew = "the cluster has auth now: send a token";
+constexpr std::string_view kHeaderIsStale =
+    "the token of the Authorization header is not valid any more: connect again";
 constexpr std::string_view kNoToken = "no valid token has come within 60 s";
 
 /// Nothing: the address has none, or none that can be read.
@@ -72,7 +77,7 @@ Rejection not_stored(std::uint16_t code, const std::string& reason) {
 
 /// True if the client's next token is likely to be accepted.
 bool needs_new_token(std::string_view reason) {
-  return reason == access::kExpired || reason == kAuthIsNew;
+  return reason == access::kExpired || reason == kAuthIsNew || reason == kHeaderIsStale;
 }
 
 std::uint16_t close_code_for(std::string_view reason) {
@@ -111,6 +116,7 @@ struct Room {
   access::Access access = no_access();
   std::int64_t asked_s = 0;   ///< since when a token is awaited; 0: none is
   bool sends_tokens = false;  ///< the client has sent one for this room, or an empty one
+  bool uses_header = false;   ///< its rights are those of YjsState::header_token
   MonotonicMs step1_ms = 0;   ///< when the last sync step 1 came that had no token before it
   std::int64_t closed_s = 0;  ///< when the client has closed it, see CloseDocument; 0: it is open
   /// It was denied as one room too many, and does not count toward that limit. Its edits are counted, as in any denied room, because the
@@ -126,6 +132,9 @@ struct YjsState : ProtocolState {
   bool was_admitted = false;   ///< to some room
   bool has_forgotten = false;  ///< some room that the client had closed
   MonotonicMs opened_ms = 0;
+  /// Of the Authorization header. Null: the address has a token, or the header had no valid one at the handshake. So a client that
+  /// comes back with the same stale header is refused, and not sent away again.
+  access::TokenPtr header_token;
 };
 using NamedRoom = YjsState::Rooms::value_type;
 
@@ -140,11 +149,14 @@ class YjsProtocol : public ClientProtocol {
   Reply on_open(ClientState& client, const std::string& target, MonotonicMs now_ms) override {
     client.own = std::make_unique<YjsState>();
     state_of(client).opened_ms = now_ms;
+    std::optional<std::string> token = token_in(target);
+    const bool has_own_token = token && !token->empty();
+    if (!has_own_token) state_of(client).header_token = valid_header_token(client);
     const std::string_view path = path_of(target);
     if (path.size() < kFolder.size()) {
       state_of(client).dialect = Dialect::hocuspocus;
       // Like the header's token, it counts for the rooms that have none.
-      if (auto token = token_in(target); token && !token->empty()) client.bearer = std::move(*token);
+      if (has_own_token) client.bearer = std::move(*token);
       return {};
     }
     std::string name;
@@ -153,8 +165,7 @@ class YjsProtocol : public ClientProtocol {
       return close_with(kCloseBadRequest, "the address must end with the room's name, of 1 to 1000 bytes");
     }
     Room room(name);
-    std::optional<std::string> token = token_in(target);
-    if (token && token->empty() && !client.bearer.empty()) token.reset();
+    if (!has_own_token && !client.bearer.empty()) token.reset();
     if (const auto rejection = take_token(client, room, token)) return close_with(rejection->code, rejection->reason);
     return admit(client, *state_of(client).rooms.emplace("", std::move(room)).first);
   }
@@ -243,12 +254,26 @@ class YjsProtocol : public ClientProtocol {
 
   // ---- rights -------------------------------------------------------------------------------------------------------
 
+  access::TokenPtr valid_header_token(const ClientState& client) const {
+    const auto checked = access_with(client, std::nullopt);
+    const auto* const access = std::get_if<access::Access>(&checked);
+    return access == nullptr ? nullptr : access->token;
+  }
+
+  /// Why a client that relies on its Authorization header must connect again. Null: it need not.
+  const char* stale_header(const ClientState& client) const {
+    const access::TokenPtr& token = state_of(client).header_token;
+    const char* const reason = token == nullptr || tokens() == nullptr ? nullptr : tokens()->refusal(*token, wall_s());
+    return reason == nullptr || reason == access::kExpired ? reason : kHeaderIsStale.data();
+  }
+
   /// Gives the room the rights of this token. Returns why the client may not enter.
   std::optional<Rejection> take_token(const ClientState& client, Room& room,
                                       const std::optional<std::string>& token) const {
     const auto checked = access_with(client, token);
     if (const auto* reason = std::get_if<std::string>(&checked)) return Rejection{close_code_for(*reason), *reason};
     room.access = std::get<access::Access>(checked).to_room(room.name, room.drawing);
+    room.uses_header = !token && state_of(client).header_token != nullptr;
     if (room.may(Right::read)) return std::nullopt;
     return Rejection{kCloseForbidden, denial(room.access, verb_of(Right::read), room.drawing)};
   }
@@ -301,6 +326,7 @@ class YjsProtocol : public ClientProtocol {
     Room& room = named.second;
     const bool could_write = room.may(Right::write);
     const char* const reason = update_rights(room);
+    if (const char* const stale = reason != nullptr && room.uses_header ? stale_header(client) : nullptr) return stale;
     Reply reply;
     if (reason == nullptr) {
       if (room.may(Right::write) != could_write) reply = admit(client, named);
@@ -383,6 +409,8 @@ class YjsProtocol : public ClientProtocol {
   Reply enter(ClientState& client, const std::string& name, std::optional<std::string_view> sent) {
     if (yjs::document_of(name).size() > kRoomBytesMax || name.size() > kRoomBytesMax + kSessionBytesMax)
       return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
+    const auto token = sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt;
+    if (const char* const stale = token ? nullptr : stale_header(client)) return close_with(kCloseExpired, stale);
     YjsState::Rooms& rooms = state_of(client).rooms;
     const auto known = rooms.find(name);
     bool is_excess = (known == rooms.end() || known->second.is_excess) && is_full(rooms);
@@ -400,8 +428,7 @@ class YjsProtocol : public ClientProtocol {
     room.second.is_excess = is_excess;
     if (is_excess) return deny(client, room, {kCloseBadRequest, too_many_rooms()});
     const bool was_inside = room.second.may(Right::read);
-    auto rejection =
-        take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
+    auto rejection = take_token(client, room.second, token);
     if (sent || !rejection || was_inside) return answer(client, room, std::move(rejection));
     if (room.second.asked_s != 0) return {};
     const auto is_unanswered = [](const NamedRoom& one) { return one.second.is_unanswered(); };
