@@ -164,13 +164,19 @@ export class Connection {
     this.#end('waiting', leastMs + waitMs);
   }
 
-  /** One new token is tried. If that is refused too, the next attempt is far away. */
+  /**
+   * One new token is tried. If that is refused too, the next attempt is far away. A client that was welcomed without a token of its own
+   * may have had one from a proxy, which adds a new one to the next handshake.
+   */
   #refused(reason) {
     this.reason = reason;
-    const isLast = !this.#inkmesh._token.refused() || (this.#wasRefused && !this.#wasGood);
+    const { _token: token, _clock: clock } = this.#inkmesh;
+    const isFromProxy = this.welcome && !token._given;
+    const isLast = !(token.refused() || isFromProxy) || (this.#wasRefused && !this.#wasGood);
+    const hasExpired = isFromProxy && clock.now() > this.#connectedAt + 1_000 * this.welcome.token_expires_in_s;
     this.#wasRefused = true;
-    if (isLast) this.#end('refused', REFUSED_MS * (1 + this.#inkmesh._clock.random()));
-    else this.#end('waiting', NEW_TOKEN_MS);
+    if (isLast) this.#end('refused', REFUSED_MS * (1 + clock.random()));
+    else this.#end('waiting', hasExpired ? QUICK_MS * clock.random() : NEW_TOKEN_MS);
   }
 
   get #wasGood() {

@@ -57,15 +57,15 @@ export class Subscription extends Emitter {
 
   /**
    * @param {string} channel
-   * @param {{cursor?: Record<string, number>, since?: number, live?: boolean}} options As for
+   * @param {{cursor?: Record<string, number>, since?: number, last?: number, live?: boolean}} options As for
    *     client.subscribe().
    * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
    */
-  constructor(channel, { cursor, since, live }, inkmesh) {
+  constructor(channel, { cursor, since, last, live }, inkmesh) {
     super();
     this.channel = channel;
     this.#inkmesh = inkmesh;
-    this.#begin = { since, live };
+    this.#begin = { since, last, live };
     /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
     this._cursor = cursor && { ...cursor };
     this.#repeat = new Alarm(inkmesh._clock, () => (this.state === 'waiting' ? this.ask() : this.#askPresence()));

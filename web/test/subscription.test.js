@@ -91,6 +91,36 @@ test('since and live begin at the cursor of the answer, and continue from it aft
   assert.deepEqual(violations, []);
 });
 
+test('last is asked for until a node answers, also one that sends everything; then the cursor counts', async () => {
+  for (const [last, mode, cursor, seq] of [
+    [1, 'last', { [A]: 40 }, 41],
+    [0, 'last', { [A]: 41 }, 42],
+    [1, 'full', {}, 1], // a node of 0.4.0
+  ]) {
+    const { node, got, violations } = await open({}, { last });
+    await node.reconnect();
+    assert.equal(node.requests[0].last, last);
+    await node.subscribed(mode, cursor);
+    await node.strokes(stroke(A, seq));
+    await node.reconnect();
+    assert.deepEqual([node.requests[0].cursor, node.requests[0].last], [{ [A]: seq }, undefined]);
+    assert.deepEqual([got, violations], [[`${A} ${seq}`], []]);
+  }
+});
+
+test('a history starts at the last strokes, and its further pages follow the cursor', async () => {
+  const asked = [];
+  const fetch = async (url) => {
+    asked.push(decodeURIComponent(new URL(url).search));
+    return Response.json({ strokes: [], cursor: { [A]: 7 }, more: asked.length === 1, complete: true });
+  };
+  const { client } = await createClient({ fetch });
+  for (const start of [{ last: 2_000 }, { last: 0 }, { last: 5, cursor: { [A]: 3 } }, { [A]: 4 }, undefined])
+    for await (const strokes of client.history('drawing_a', start)) assert.deepEqual(strokes, []);
+  const after = (seq) => `?cursor={"${A}":${seq}}`;
+  assert.deepEqual(asked, ['?last=2000', after(7), '?last=0', after(3), after(4), '?cursor={}']);
+});
+
 test('a repeated stroke is reported and not emitted', async () => {
   const { node, got, violations } = await open();
   await node.subscribed();

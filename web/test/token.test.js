@@ -211,6 +211,32 @@ test('without a token where one is required, the client stops and says so', asyn
   client.close();
 });
 
+test("when a proxy's token ends, the client connects again, and stops only if that is refused too", async () => {
+  let answer = 10;
+  const { network, clock, client, events } = await open(undefined, () => answer);
+  const { acked } = client.publish(CHANNEL, 1);
+  let rejection;
+  acked.catch((error) => (rejection = error.code));
+  for (const [afterMs, reason, backMs] of [
+    [70_000, 'the token has expired', 100],
+    [70_000, 'the token has expired', 100],
+    [5_000, 'revoked', 2_100],
+  ]) {
+    await clock.advance(afterMs);
+    network.last.refuse(reason);
+    await clock.advance(backMs);
+    assert.deepEqual([client.state.phase, network.last.of('publish').length], ['connected', 1]);
+  }
+  assert.deepEqual([network.attempts.length, events, rejection], [4, [], undefined]);
+  answer = 'a token is required';
+  await clock.advance(70_000);
+  network.last.refuse('the token has expired');
+  await clock.advance(9 * 60_000);
+  assert.deepEqual([network.attempts.length, rejection], [5, 'unauthorized']);
+  assert.deepEqual(events, ['unauthorized: a token is required']);
+  client.close();
+});
+
 test('a forbidden stroke is dropped, and later strokes are sent', async () => {
   const { network, client } = await open('t');
   const refused = [];

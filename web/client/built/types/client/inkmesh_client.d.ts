@@ -112,13 +112,14 @@ export class InkmeshClient extends Emitter<ClientEvents> {
     /** The known nodes. @returns {readonly import('./node_list.js').NodeEntry[]} */
     get nodes(): readonly import("./node_list.js").NodeEntry[];
     /**
-     * Opens a channel. Returns the existing subscription if the channel is open already; then only `presence` counts. Without `cursor`, `since` and
-     * `live`, all strokes arrive.
+     * Opens a channel. Returns the existing subscription if the channel is open already; then only `presence` counts. Without `cursor`, `since`,
+     * `last` and `live`, all strokes arrive.
      *
      * @param {string} channel
      * @param {object} [options]
      * @param {Record<string, number>} [options.cursor] The strokes that are here already. Only those after them arrive.
      * @param {number} [options.since] Only strokes from this timestamp on, in microseconds since 1970.
+     * @param {number} [options.last] Start at the newest strokes: this many, from 0 to 10,000. More may arrive, and a node of 0.4.0 sends all.
      * @param {boolean} [options.live] Only new strokes.
      * @param {boolean} [options.presence] Emit `presence` events.
      * @returns {Subscription}
@@ -127,6 +128,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
     subscribe(channel: string, options?: {
         cursor?: Record<string, number>;
         since?: number;
+        last?: number;
         live?: boolean;
         presence?: boolean;
     }): Subscription;
@@ -231,14 +233,15 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      * Reads the stored strokes of a channel, page by page, without opening it.
      *
      * @param {string} channel
-     * @param {Record<string, number> | {removed: true, cursor?: Record<string, number>}} [after] A cursor: only strokes after it.
-     *     With `removed`, removed strokes and their removals, too, for as long as nodes keep them.
+     * @param {Record<string, number> | {removed?: boolean, cursor?: Record<string, number>, last?: number}} [after] A cursor: only strokes
+     *     after it. With `removed`, removed strokes and their removals, too, for as long as nodes keep them. `last` is as for subscribe().
      * @returns {AsyncGenerator<import('./drawing.js').Stroke[], any>} Pages of up to 1,000 strokes, in the form of the event
      *     `strokes`. At the end it returns `{complete}`, which is false if strokes may be missing.
      */
     history(channel: string, after?: Record<string, number> | {
-        removed: true;
+        removed?: boolean;
         cursor?: Record<string, number>;
+        last?: number;
     }): AsyncGenerator<import("./drawing.js").Stroke[], any>;
     /** @internal Another part of `state` than the phase changed. */
     _changed(): void;

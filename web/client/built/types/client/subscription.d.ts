@@ -31,13 +31,14 @@
 export class Subscription extends Emitter<SubscriptionEvents> {
     /**
      * @param {string} channel
-     * @param {{cursor?: Record<string, number>, since?: number, live?: boolean}} options As for
+     * @param {{cursor?: Record<string, number>, since?: number, last?: number, live?: boolean}} options As for
      *     client.subscribe().
      * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
      */
-    constructor(channel: string, { cursor, since, live }: {
+    constructor(channel: string, { cursor, since, last, live }: {
         cursor?: Record<string, number>;
         since?: number;
+        last?: number;
         live?: boolean;
     }, inkmesh: import("./inkmesh_client.js").InkmeshClient);
     /**
