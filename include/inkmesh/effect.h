@@ -23,7 +23,7 @@ using Recipients = std::shared_ptr<const std::vector<ConnId>>;
 
 // ---- to clients -----------------------------------------------------------------------------------------------------
 
-enum class Mode { delta, full, since, live };
+enum class Mode { delta, full, since, live, last };
 
 struct SendSubscribed {
   ConnId conn = 0;
@@ -52,6 +52,9 @@ struct DeliverStrokes {
   Recipients to;
   Strokes strokes;
   std::size_t credit_bytes = 0;
+  /// The recipients' cursor before these strokes, for the ids of their events. Null if none of them is a ConnKind::stream.
+  std::shared_ptr<const Cursor> cursor = {};
+  std::size_t id_bytes = 0;  ///< an estimate of these ids, which a stream returns in addition to `credit_bytes`
 };
 
 /// Signals of one channel, for every recipient. Each is a message of its own.
@@ -245,6 +248,8 @@ struct Read {
     in_place,  ///< strokes of the history instead of their gaps
     alone      ///< only the strokes of the history
   } removed = Removed::none;
+  /// Begin with the newest so many strokes that clients paint, instead of `after`.
+  std::optional<std::uint32_t> last = {};
 };
 
 /// Look up the committed stroke of an op. Answered by OpFound.

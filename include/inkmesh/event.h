@@ -51,11 +51,14 @@ struct SendCredit {
   std::size_t credit_bytes = 0;
 };
 
+constexpr std::uint32_t kLastMax = 10'000;
+
 /// Where a subscription or a history page begins.
 struct StartAt {
-  enum class Kind { full, cursor, since, live } kind = Kind::full;
-  Cursor cursor;     ///< Kind::cursor
-  TimeUs since = 0;  ///< Kind::since
+  enum class Kind { full, cursor, since, live, last } kind = Kind::full;
+  Cursor cursor;           ///< Kind::cursor
+  TimeUs since = 0;        ///< Kind::since
+  std::uint32_t last = 0;  ///< Kind::last: the number of newest strokes, in the order of painting. At most kLastMax
 };
 
 struct Subscribe {
@@ -135,7 +138,7 @@ struct PresenceRequest {
 struct HistoryRequest {
   ConnId conn = 0;
   Channel channel;
-  StartAt start;             ///< Kind::full, cursor or since
+  StartAt start;             ///< Kind::full, cursor, since or last
   bool stored_only = false;  ///< the strokes that this node has, at once. The page is never complete
   bool removed = false;      ///< with removed strokes, as far as a node has them in its history
 };
@@ -183,7 +186,7 @@ struct ReadDone {
   };
   std::vector<Damaged> damaged;
   /// Where the read began: Read::after; with Read::since for each origin the seq before its first stroke at or after
-  /// that time.
+  /// that time; with Read::last the seq before its first stroke among the newest ones.
   Cursor after = {};
   /// The strokes of the channel that were removed permanently (model/removal_marks.h).
   RangeSet forgotten = {};

@@ -50,6 +50,7 @@ enum class ConnKind : std::uint8_t {
   binary,    ///< a WebSocket client that reads binary frames
   http,      ///< an HTTP request
   transfer,  ///< the upload or download of a Yjs document for an HTTP request
+  stream,    ///< an HTTP request that reads one channel as server-sent events
 };
 
 constexpr unsigned kConnShardShift = 56;
@@ -65,6 +66,9 @@ constexpr ConnId conn_as(ConnKind kind, ConnId conn) {
 }
 constexpr bool is_http(ConnId conn) {
   return kind_of(conn) == ConnKind::http || kind_of(conn) == ConnKind::transfer;
+}
+constexpr bool is_stream(ConnId conn) {
+  return kind_of(conn) == ConnKind::stream;
 }
 constexpr unsigned shard_of(ConnId conn) {
   return static_cast<unsigned>(conn >> kConnShardShift);

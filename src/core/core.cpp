@@ -35,7 +35,7 @@ Core::Parts::Parts(const CoreSettings& given, const StoreAtStart& stored)
       ReplicationParts(settings.limits, basics),
       SyncParts(settings, *this, *this, *this),
       RebalanceParts(settings, *this, basics, *this, *this),
-      ClientParts(settings, basics, membership, *this, *this),
+      ClientParts(settings, basics, membership, interest, *this, *this),
       RetentionParts(settings, state, *this, *this, *this, *this) {
   hellos.prepare();
 }
@@ -179,6 +179,7 @@ void Core::Parts::end_turn() {
   for (std::size_t left = kClosedPerTurn; left > 0; --left) {
     const auto closed = subscriptions.close_next();
     if (!closed) break;
+    if (is_stream(closed->first)) lingering.keep(*closed->second);
     leave(closed->first, *closed->second);
   }
   repeated.flush();
@@ -246,11 +247,11 @@ void Core::Parts::on(const Subscribe& event, ChannelLog& log) {
   // Before the subscription, so that its pulls tell of the interest. Taken back in the same turn when it adds none.
   interest.open(log.hash);
   busy.use(log.name, log.hash, turn.ms());
-  if (subscriptions.subscribe(event, log)) {
+  if (!subscriptions.subscribe(event, log)) {
+    interest.close(log.hash);
+  } else if (!is_stream(event.conn)) {
     const core::Connection& connection = *connections.find(event.conn);
     presence.join(event.conn, connection.client, connection.user, log);
-  } else {
-    interest.close(log.hash);
   }
 }
 

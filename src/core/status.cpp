@@ -182,7 +182,7 @@ std::vector<ChannelStatus> Core::Parts::busy_channels() {
     const std::uint64_t hash = channel_hash(entry.name);
     ChannelStatus& channel = all.emplace_back();
     channel.name = entry.name;
-    if (drawing != nullptr) channel.subscribers = interest.count(hash);
+    if (drawing != nullptr) channel.subscribers = interest.count(hash) - (lingering.has(hash) ? 1 : 0);
     channel.strokes = entry.strokes[0].value_or(0) + entry.strokes[1].value_or(0);
     channel.interested = ids(interest.interested(hash));
     if (interest.count(hash) != 0) channel.interested.push_back(settings.self);

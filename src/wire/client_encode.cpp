@@ -185,7 +185,7 @@ void make_room(std::string& out, std::size_t bytes) {
 }
 
 std::string_view name_of(Mode mode) {
-  constexpr std::array<std::string_view, 4> names = {"delta", "full", "since", "live"};
+  constexpr std::array<std::string_view, 5> names = {"delta", "full", "since", "live", "last"};
   return names[static_cast<std::size_t>(mode)];
 }
 

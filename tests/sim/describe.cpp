@@ -43,6 +43,8 @@ std::string start_text(const StartAt& start) {
       return join("since ", start.since);
     case StartAt::Kind::live:
       return "live";
+    case StartAt::Kind::last:
+      return join("last ", start.last);
   }
   return "?";
 }

@@ -2,7 +2,7 @@
 
 namespace inkmesh::core {
 
-ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership,
+ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, Interest& interest,
                          ReplicationParts& push, SyncParts& sync)
     : connections(given.client_limits.outbox_bytes),
       fan_out(basics.turn_, basics.logs_, connections),
@@ -13,6 +13,7 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
       orphans(basics, publisher),
       history_pages(basics, sync.catch_up, orphans, given.limits.history_pages),
       subscriptions(basics, connections, fan_out, sync.catch_up, orphans),
+      lingering(basics.turn_, interest, sync.catch_up),
       presence(basics, connections),
       signals(basics, connections, push.in_flight, fan_out, presence) {}
 
@@ -20,6 +21,7 @@ void ClientParts::tick() {
   repeated.tick();
   orphans.tick();
   subscriptions.tick();
+  lingering.tick();
   history_pages.tick();
   presence.tick();
 }

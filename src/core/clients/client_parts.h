@@ -6,6 +6,7 @@
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
+#include "core/clients/lingering_interest.h"
 #include "core/clients/orphans.h"
 #include "core/clients/presence.h"
 #include "core/clients/publish.h"
@@ -17,8 +18,8 @@
 namespace inkmesh::core {
 
 struct ClientParts {
-  ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push,
-              SyncParts& sync);
+  ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, Interest& interest,
+              ReplicationParts& push, SyncParts& sync);
 
   void tick();
   /// At the end of a turn: sends clients what the turn has made visible.
@@ -32,6 +33,7 @@ struct ClientParts {
   Orphans orphans;
   HistoryPages history_pages;
   Subscriptions subscriptions;
+  LingeringInterest lingering;
   Presence presence;
   Signals signals;
   BusyChannels busy;

@@ -14,7 +14,32 @@ const std::vector<ConnId>& nobody() {
   return none;
 }
 
+/// The cursor after `strokes`. Null stays null.
+std::shared_ptr<const Cursor> cursor_after(const std::shared_ptr<const Cursor>& before, const Strokes& strokes) {
+  if (before == nullptr) return nullptr;
+  const auto after = std::make_shared<Cursor>(*before);
+  for (const StrokePtr& stroke : strokes)
+    after->raise(stroke->origin, stroke->seq);
+  return after;
+}
+
 }  // namespace
+
+Cursor cursor_before(const ChannelLog& log, const Strokes& newest) {
+  Cursor before = log.visible();
+  for (auto stroke = newest.rbegin(); stroke != newest.rend(); ++stroke)
+    before.set((*stroke)->origin, first_seq(**stroke) - 1);
+  return before;
+}
+
+std::size_t id_bytes_of(const Cursor& cursor, std::size_t stroke_bytes) {
+  constexpr std::size_t number_bytes = 10;
+  constexpr std::size_t event_bytes = std::size_t{24} << 10;  // of strokes that share one id
+  std::size_t bytes = 0;
+  for (const auto& [origin, seq] : cursor.seqs())
+    bytes += origin.size() + number_bytes;
+  return bytes * (1 + stroke_bytes / event_bytes);
+}
 
 // ---- subscribers ------------------------------------------------------------------------------------------------------
 
@@ -87,37 +112,47 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
   if (audiences_.find(log) == nullptr) return stopped;
   Audience& audience = audiences_.of(log);
   Strokes kept = std::exchange(audience.kept, {});
+  std::shared_ptr<const Cursor> cursor;
+  if (!kept.empty() && std::any_of(audience.following.begin(), audience.following.end(), is_stream))
+    cursor = std::make_shared<const Cursor>(cursor_before(log, kept));
   for (auto begin = kept.begin(), end = begin; begin != kept.end() && !audience.following.empty(); begin = end) {
-    std::size_t bytes = 0;
-    while (end != kept.end() && bytes < kSentTogetherBytes)
-      bytes += stroke_bytes(**end++);
-    if (std::vector<ConnId> full = count_for_following(audience, bytes); !full.empty()) {
+    DeliverStrokes part;
+    while (end != kept.end() && part.credit_bytes < kSentTogetherBytes)
+      part.credit_bytes += stroke_bytes(**end++);
+    part.cursor = cursor;
+    if (cursor != nullptr) part.id_bytes = id_bytes_of(*cursor, part.credit_bytes);
+    if (std::vector<ConnId> full = count_for_following(audience, part); !full.empty()) {
       for (const ConnId conn : full)
         stop_following(conn, log);
       stopped.push_back({std::move(full), Strokes(begin, kept.end())});
     }
     if (begin == kept.begin() && end == kept.end()) {
-      send_to_following(audience, std::move(kept), bytes);
+      part.strokes = std::move(kept);
+      send_to_following(audience, std::move(part));
       break;
     }
-    send_to_following(audience, Strokes(begin, end), bytes);
+    part.strokes.assign(begin, end);
+    cursor = cursor_after(cursor, part.strokes);
+    send_to_following(audience, std::move(part));
   }
   return stopped;
 }
 
-std::vector<ConnId> FanOut::count_for_following(const Audience& audience, std::size_t bytes) {
+std::vector<ConnId> FanOut::count_for_following(const Audience& audience, const DeliverStrokes& part) {
   std::vector<ConnId> full;
   for (const ConnId conn : audience.following) {
-    if (!connections_.take_strokes(conn, bytes)) full.push_back(conn);
+    if (!connections_.take_strokes(conn, part.credit_bytes + (is_stream(conn) ? part.id_bytes : 0)))
+      full.push_back(conn);
   }
   return full;
 }
 
-void FanOut::send_to_following(Audience& audience, Strokes strokes, std::size_t bytes) {
+void FanOut::send_to_following(Audience& audience, DeliverStrokes&& part) {
   if (audience.following.empty()) return;
   if (!audience.recipients) audience.recipients = std::make_shared<const std::vector<ConnId>>(audience.following);
-  sent_ += strokes.size() * audience.following.size();
-  turn_.emit(DeliverStrokes{audience.recipients, std::move(strokes), bytes});
+  sent_ += part.strokes.size() * audience.following.size();
+  part.to = audience.recipients;
+  turn_.emit(std::move(part));
 }
 
 }  // namespace inkmesh::core

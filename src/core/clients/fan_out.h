@@ -17,6 +17,12 @@
 
 namespace inkmesh::core {
 
+/// The cursor of a subscriber that has all visible strokes of the channel except `newest`.
+Cursor cursor_before(const ChannelLog& log, const Strokes& newest);
+
+/// DeliverStrokes::id_bytes for strokes of that size. The cursor of an old drawing is much longer than a stroke.
+std::size_t id_bytes_of(const Cursor& cursor, std::size_t stroke_bytes);
+
 class FanOut {
  public:
   FanOut(Turn& turn, ChannelLogs& logs, Connections& connections)
@@ -79,9 +85,9 @@ class FanOut {
   };
 
   void unlist(ChannelLog& log);
-  /// Counts so many bytes for each subscriber that follows. Returns those whose connections cannot take them.
-  std::vector<ConnId> count_for_following(const Audience& audience, std::size_t bytes);
-  void send_to_following(Audience& audience, Strokes strokes, std::size_t bytes);
+  /// Counts the bytes for each subscriber that follows. Returns those whose connections cannot take them.
+  std::vector<ConnId> count_for_following(const Audience& audience, const DeliverStrokes& part);
+  void send_to_following(Audience& audience, DeliverStrokes&& part);
 
   Turn& turn_;
   Connections& connections_;

@@ -32,6 +32,8 @@ Mode mode_of(StartAt::Kind kind) {
       return Mode::since;
     case StartAt::Kind::live:
       return Mode::live;
+    case StartAt::Kind::last:
+      return Mode::last;
     case StartAt::Kind::full:
       break;
   }
@@ -221,9 +223,7 @@ void Subscriptions::on_sent(ChannelLog& log, const std::vector<FanOut::Stopped>&
 
 void Subscriptions::give_cursors(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped) {
   for (const auto& [conns, missed] : stopped) {
-    Cursor before = log.visible();
-    for (auto stroke = missed.rbegin(); stroke != missed.rend(); ++stroke)
-      before.set((*stroke)->origin, first_seq(**stroke) - 1);
+    const Cursor before = cursor_before(log, missed);
     for (const ConnId conn : conns) {
       Client& client = clients_.at(conn);
       Subscriber& subscriber = client.subscribers.at(&log);
@@ -339,13 +339,18 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
 }
 
 void Subscriptions::send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes) {
-  for (const StrokePtr& stroke : strokes)
+  DeliverStrokes deliver{only(client.conn), std::move(strokes), bytes};
+  if (is_stream(client.conn)) {
+    deliver.cursor = std::make_shared<const Cursor>(*subscriber.cursor);
+    deliver.id_bytes = id_bytes_of(*subscriber.cursor, bytes);
+  }
+  for (const StrokePtr& stroke : deliver.strokes)
     subscriber.cursor->raise(stroke->origin, stroke->seq);
-  client.connection.unsent_bytes += bytes;
-  turn_bytes_ += bytes;
+  client.connection.unsent_bytes += bytes + deliver.id_bytes;
+  turn_bytes_ += bytes + deliver.id_bytes;
   subscriber.served = true;
-  figures_.strokes_replayed += strokes.size();
-  turn_.emit(DeliverStrokes{only(client.conn), std::move(strokes), bytes});
+  figures_.strokes_replayed += deliver.strokes.size();
+  turn_.emit(std::move(deliver));
 }
 
 void Subscriptions::request_read(Client& client, ChannelLog& log, Subscriber& subscriber) {
