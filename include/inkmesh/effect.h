@@ -248,8 +248,8 @@ struct Read {
     in_place,  ///< strokes of the history instead of their gaps
     alone      ///< only the strokes of the history
   } removed = Removed::none;
-  /// Begin with the newest so many strokes that clients paint, instead of `after`.
-  std::optional<std::uint32_t> last = {};
+  /// For a client: the gaps in place of permanently removed strokes need no running hash, which can take a read of the whole log.
+  bool is_for_client = false;
 };
 
 /// Look up the committed stroke of an op. Answered by OpFound.

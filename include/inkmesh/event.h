@@ -186,7 +186,7 @@ struct ReadDone {
   };
   std::vector<Damaged> damaged;
   /// Where the read began: Read::after; with Read::since for each origin the seq before its first stroke at or after
-  /// that time; with Read::last the seq before its first stroke among the newest ones.
+  /// that time.
   Cursor after = {};
   /// The strokes of the channel that were removed permanently (model/removal_marks.h).
   RangeSet forgotten = {};
