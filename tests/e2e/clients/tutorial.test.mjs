@@ -68,8 +68,10 @@ async function show(pages, painted, blank = []) {
 }
 
 /** The node that a page of the tutorial names, once it has saved everything. @param {Page} page */
-const nodeOf = (page) =>
-  until('the page has saved everything', async () => / is at (ws\d), 0 unsaved$/.exec(await page.textContent('#state'))?.[1]);
+const nodeOf = (page) => until(`${page.url()} has saved everything`, async () => {
+  const state = await page.textContent('#state');
+  return / is at (ws\d), 0 unsaved$/.exec(state)?.[1] ?? assert.fail(`it says "${state}"`);
+});
 
 it('the tutorial, from start to end', async (t) => {
   // Steps 1 to 3: the cluster, the server and the page.
@@ -103,7 +105,7 @@ it('the tutorial, from start to end', async (t) => {
   while ((await nodeOf(ann)) === (await nodeOf(bob))) await bob.reload();
   await draw(ann, [120, 140], walls, [280, 250], [280, 140]);
   await draw(ann, [95, 168], roof, [305, 168]);
-  await draw(ann, mistake, [560, 220]);
+  await draw(ann, mistake);
   await show([bob], [walls, roof, mistake]);
   await bob.fill('input', '#f39c12');
   const circle = Array.from({ length: 13 }, (_, i) => [480 + 40 * Math.sin((i * Math.PI) / 6), 75 - 40 * Math.cos((i * Math.PI) / 6)]);
@@ -122,9 +124,13 @@ it('the tutorial, from start to end', async (t) => {
   await show([cleo], [walls, roof, sun], [scribble]);
   assert.equal((await fetch(`http://127.0.0.1:${appPort}/token?user=dan`)).status, 401);
 
-  // Step 6: Ann's node is killed, by the process id that `inkmesh dev` has printed.
-  const [, pid] = new RegExp(`^${killed} +(\\d+) `, 'm').exec(cluster.output());
-  process.kill(Number(pid), 'SIGKILL');
+  // Step 6: Ann's node is killed on the cluster page.
+  const mesh = await context.newPage();
+  await mesh.goto(/http:\S+\/mesh#\S+/.exec(cluster.output())[0]);
+  const button = (action) => mesh.locator('#nodes li', { hasText: killed }).getByRole('button', { name: action });
+  await button('Kill').click();
+  await button('Start').waitFor();
+  await mesh.close();
   await draw(ann, ground, [570, 270]);
   await until('Ann is at another node', async () => (await nodeOf(ann)) !== killed);
   await bob.reload();
