@@ -63,19 +63,12 @@ paths:
       tags: [drawings]
       summary: Read a page of a drawing's strokes
       description: |
-        Needs `read`. Without `cursor` and `since` the page starts at the first stroke. While `more` is true, ask again with the page's
-        `cursor`. A channel that nobody has drawn on has an empty history.
+        Needs `read`. Without `cursor`, `since` and `last` the page starts at the first stroke. While `more` is true, ask again with the
+        page's `cursor`. A channel that nobody has drawn on has an empty history.
       parameters:
-        - name: cursor
-          in: query
-          description: Start after this cursor. Not together with `since`. Nodes also accept the object as JSON, in `cursor=`.
-          style: deepObject
-          explode: true
-          schema: {$ref: "#/components/schemas/Cursor"}
-        - name: since
-          in: query
-          description: Start at this time, in microseconds. A value that looks like seconds or milliseconds gets 400.
-          schema: {$ref: "#/components/schemas/Timestamp"}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Since"}
+        - {$ref: "#/components/parameters/Last"}
         - name: removed
           in: query
           description: With 1, removed strokes are included while the nodes keep them (`history_days`).
@@ -161,6 +154,63 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /channels/{channel}/events:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: followDrawing
+      tags: [drawings]
+      summary: Follow a drawing as server-sent events
+      description: |
+        Needs `read`. Sends the stored strokes, and then new ones as they are drawn. The `data` of each event is one message of the
+        WebSocket protocol, and its `id` is the cursor after it. Send the last id to any node to continue without missing a stroke.
+        Without a parameter that selects the start, the stream starts at the first stroke. Conditions such as `If-None-Match` are ignored.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Since"}
+        - {$ref: "#/components/parameters/Last"}
+        - name: live
+          in: query
+          description: With 1, start with new strokes. Not together with `cursor`, `since` or `last`.
+          schema: {type: integer, enum: [0, 1], default: 0}
+        - name: Last-Event-ID
+          in: header
+          description: The `id` of the last event received. It overrides the start that the query selects.
+          schema: {type: string}
+        - name: once
+          in: query
+          description: With 1, this is a long poll, for proxies that hold responses back. It ends when it has news, or after 8 s.
+          schema: {type: integer, enum: [0, 1], default: 0}
+        - name: wait
+          in: query
+          description: How many seconds a long poll waits for news.
+          schema: {type: integer, minimum: 0, maximum: 8, default: 8}
+        - name: token
+          in: query
+          description: For clients that cannot set `Authorization`, which it overrides.
+          schema: {type: string}
+      responses:
+        "200":
+          description: The stream. It ends after a `deleted`, `goaway` or `error` message.
+          headers:
+            X-Accel-Buffering:
+              description: Tells nginx to pass each event on at once.
+              required: true
+              schema: {type: string, const: "no"}
+          content:
+            text/event-stream:
+              schema: {type: string}
+              example: |+
+                data: {"type":"stroke","channel":"drawing_7","origin":"ws1~5k2m9x1q","seq":43,"ts":1763890000000123,"client":"ann","op":17,"data":{}}
+                id: {"ws1~5k2m9x1q":43}
+
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
         "410": {$ref: "#/components/responses/Gone"}
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
@@ -595,6 +645,28 @@ paths:
               schema: {type: string}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /welcome:
+    get:
+      operationId: readWelcome
+      tags: [access]
+      summary: Learn a client's full name and limits without a WebSocket
+      description: Answers what a WebSocket's `hello` would. Any valid token will do. The node keeps nothing of the call.
+      parameters:
+        - name: client
+          in: query
+          description: The client's own name. Without it, the node chooses one.
+          schema: {$ref: "#/components/schemas/Client"}
+      responses:
+        "200":
+          description: The node accepts clients, and this token.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Welcome"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /access:
     get:
       operationId: readAccess
@@ -936,6 +1008,23 @@ components:
       required: true
       description: Percent-encoded, also its slashes, as in `team%207%2Fplan`.
       schema: {$ref: "#/components/schemas/Room"}
+    Cursor:
+      name: cursor
+      in: query
+      description: Start after this cursor. Not together with `since`. Nodes also accept the object as JSON, in `cursor=`.
+      style: deepObject
+      explode: true
+      schema: {$ref: "#/components/schemas/Cursor"}
+    Since:
+      name: since
+      in: query
+      description: Start at this time, in microseconds. A value that looks like seconds or milliseconds gets 400.
+      schema: {$ref: "#/components/schemas/Timestamp"}
+    Last:
+      name: last
+      in: query
+      description: Start at the newest so many strokes that are not removed. Not together with `since`. A `cursor` overrides it.
+      schema: {type: integer, minimum: 0, maximum: 10000}
     After:
       name: after
       in: query
@@ -1435,6 +1524,23 @@ components:
       properties:
         token: {type: string}
         expires: {$ref: "#/components/schemas/Time"}
+    Welcome:
+      type: object
+      required: [type, node, client, limits]
+      properties:
+        type: {type: string, const: welcome}
+        node: {type: string}
+        client: {$ref: "#/components/schemas/Client"}
+        limits:
+          type: object
+          description: Those of a WebSocket.
+          required: [message_bytes, channels, publish_per_s, signal_per_s]
+          properties:
+            message_bytes: {$ref: "#/components/schemas/Count"}
+            channels: {$ref: "#/components/schemas/Count"}
+            publish_per_s: {$ref: "#/components/schemas/Count"}
+            signal_per_s: {$ref: "#/components/schemas/Count"}
+        token_expires_in_s: {$ref: "#/components/schemas/Count"}
     Access:
       type: object
       required: [auth, sign_in]

@@ -82,7 +82,7 @@ void DocumentClients::add_frames(const Recipients& to, std::string&& frames) {
   outgoing.to = to;
   outgoing.credit_bytes = frames.size();
   outgoing.frames = share_bytes(std::move(frames));
-  outgoing.binary = true;
+  outgoing.kind = ConnKind::binary;
   context_.output.frames.push_back(std::move(outgoing));
 }
 

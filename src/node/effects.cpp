@@ -7,11 +7,13 @@
 #include <variant>
 
 #include "wire/client_codec.h"
+#include "wire/events.h"
 #include "wire/frames.h"
 
 namespace inkmesh::node {
 namespace {
 
+using server::EventKind;
 using server::Outgoing;
 
 /// The `retry_ms` of goaway: when clients that know no other node reconnect.
@@ -20,9 +22,14 @@ constexpr unsigned kSentAwayRetryMs = 300;
 /// A buffer of this size gets no more frames. Its send credit returns only once the whole buffer is sent.
 constexpr std::size_t kSharedBufferBytes = std::size_t{64} * 1024;
 
-/// JSON is written only if a client reads it.
-bool anyone_reads_text(const Recipients& to) {
-  return !std::all_of(to->begin(), to->end(), server::is_binary);
+/// A message is written only in the forms that a client reads.
+bool has_kind(const Recipients& to, ConnKind kind) {
+  return std::any_of(to->begin(), to->end(), [kind](ConnId conn) { return kind_of(conn) == kind; });
+}
+
+/// True if the error refuses a request whose response has not started.
+bool is_http_answer(const SendError& error) {
+  return is_http(error.conn) || (is_stream(error.conn) && error.id);
 }
 
 class EffectVisitor {
@@ -30,8 +37,14 @@ class EffectVisitor {
   EffectVisitor(EffectSink& sink, std::size_t effects, std::vector<Outgoing>& frames)
       : sink_(sink), effects_(effects), frames_(frames) {}
 
+  void operator()(SendSubscribed& subscribed) {
+    answer(subscribed, EventKind::other, &subscribed.cursor);
+  }
+  void operator()(SendLive& live) {
+    answer(live, EventKind::live, &live.cursor);
+  }
   void operator()(SendError& error) {
-    if (is_http(error.conn)) return sink_.answer_http(std::move(error));
+    if (is_http_answer(error)) return sink_.answer_http(std::move(error));
     Outgoing& frames = answer(error);
     if (server::is_clients_mistake(error.code)) ++frames.mistakes;
   }
@@ -41,30 +54,30 @@ class EffectVisitor {
   }
 
   void operator()(DeliverStrokes& deliver) {
-    if (!anyone_reads_text(deliver.to)) return;
-    const Strokes& strokes = deliver.strokes;
-    for (std::size_t next = 0; next < strokes.size();) {
-      Outgoing& frames = add_frame(deliver.to, deliver.credit_bytes > 0,
-                                   [&](std::string& out) { next = wire::append_strokes(out, strokes, next); });
-      // The credit is returned once the last frame is sent.
-      if (next == strokes.size()) frames.credit_bytes += deliver.credit_bytes;
-    }
+    if (has_kind(deliver.to, ConnKind::text)) add_stroke_frames(deliver);
+    if (deliver.cursor != nullptr) add_stroke_events(deliver);
   }
   void operator()(DeliverSignals& deliver) {
-    if (!anyone_reads_text(deliver.to)) return;
-    for (const Signal& signal : deliver.signals) {
+    for (const ConnKind kind : {ConnKind::text, ConnKind::stream}) {
+      if (!has_kind(deliver.to, kind)) continue;
       // The credit is that of all signals. It goes with the first one, so that the others share its buffer.
-      add_frame(deliver.to, true, [&](std::string& out) { wire::append(out, deliver.channel, signal); }).credit_bytes +=
-          std::exchange(deliver.credit_bytes, 0);
+      std::size_t credit_bytes = deliver.credit_bytes;
+      for (const Signal& signal : deliver.signals) {
+        const auto append = [&](std::string& out) { wire::append(out, deliver.channel, signal); };
+        Outgoing& added = kind == ConnKind::text ? add_frame(deliver.to, true, append)
+                                                 : add_event(deliver.to, true, EventKind::signal, nullptr, append);
+        added.credit_bytes += std::exchange(credit_bytes, 0);
+      }
     }
   }
   void operator()(SendPresenceChange& change) {
-    if (!anyone_reads_text(change.to)) return;
+    if (!has_kind(change.to, ConnKind::text)) return;
     add_frame(change.to, false, [&](std::string& out) { wire::append(out, change); });
   }
 
   void operator()(SendGoAway& away) {
-    add_frame(only(away.conn), false, [](std::string& out) { out += wire::encode_goaway(kSentAwayRetryMs); });
+    add_answer(away.conn, EventKind::last, nullptr,
+               [](std::string& out) { out += wire::encode_goaway(kSentAwayRetryMs); });
     sent_away_.push_back(std::move(away));
   }
 
@@ -108,23 +121,72 @@ class EffectVisitor {
   }
 
  private:
-  template <typename Answer>
-  Outgoing& answer(const Answer& answer) {
-    return add_frame(only(answer.conn), false, [&](std::string& out) { wire::append(out, answer); });
+  void add_stroke_frames(const DeliverStrokes& deliver) {
+    const Strokes& strokes = deliver.strokes;
+    for (std::size_t next = 0; next < strokes.size();) {
+      Outgoing& frames = add_frame(deliver.to, deliver.credit_bytes > 0,
+                                   [&](std::string& out) { next = wire::append_strokes(out, strokes, next); });
+      // The credit is returned once the last frame is sent.
+      if (next == strokes.size()) frames.credit_bytes += deliver.credit_bytes;
+    }
   }
 
-  /// Adds a frame, whose text `append_text(out)` appends. Frames in a row to the same connections share a buffer, but
-  /// not those with credit and those without.
+  void add_stroke_events(const DeliverStrokes& deliver) {
+    const Strokes& strokes = deliver.strokes;
+    Cursor cursor = *deliver.cursor;
+    for (std::size_t next = 0; next < strokes.size();) {
+      Outgoing& events = add_event(deliver.to, true, EventKind::strokes, &cursor, [&](std::string& out) {
+        for (const std::size_t end = wire::append_strokes(out, strokes, next); next < end; ++next)
+          cursor.raise(strokes[next]->origin, strokes[next]->seq);
+      });
+      if (next == strokes.size()) events.credit_bytes += deliver.credit_bytes + deliver.id_bytes;
+    }
+  }
+
+  /// A stream asks for nothing but its subscription. So any answer besides `subscribed` and `live` ends it.
+  template <typename Answer>
+  Outgoing& answer(const Answer& answer, EventKind event = EventKind::last, const Cursor* id = nullptr) {
+    return add_answer(answer.conn, event, id, [&](std::string& out) { wire::append(out, answer); });
+  }
+
+  /// `event` and `id` count if the connection is a stream.
+  template <typename AppendText>
+  Outgoing& add_answer(ConnId conn, EventKind event, const Cursor* id, AppendText&& append_text) {
+    return is_stream(conn) ? add_event(only(conn), false, event, id, append_text)
+                           : add_frame(only(conn), false, append_text);
+  }
+
+  /// Adds a frame, whose text `append_text(out)` appends.
   template <typename AppendText>
   Outgoing& add_frame(const Recipients& to, bool with_credit, AppendText&& append_text) {
-    const bool fits = !frames_.empty() && frames_.back().frames == buffer_ && frames_.back().to == to &&
-                      buffer_->size() < kSharedBufferBytes && (frames_.back().credit_bytes > 0) == with_credit;
+    Outgoing& frames = add_message(to, with_credit, ConnKind::text, EventKind::other);
+    wire::append_text_frame(*buffer_, append_text);
+    return frames;
+  }
+
+  /// The same for streams. `id` is read after the text is appended; null: the event has none.
+  template <typename AppendText>
+  Outgoing& add_event(const Recipients& to, bool with_credit, EventKind event, const Cursor* id,
+                      AppendText&& append_text) {
+    Outgoing& events = add_message(to, with_credit, ConnKind::stream, event);
+    const std::size_t begin = wire::begin_event(*buffer_);
+    append_text(*buffer_);
+    wire::end_event(*buffer_, begin, id);
+    return events;
+  }
+
+  /// Counts a message that the caller appends to `buffer_`. Messages of one kind in a row to the same connections share a buffer, but
+  /// not those with credit and those without.
+  Outgoing& add_message(const Recipients& to, bool with_credit, ConnKind kind, EventKind event) {
+    const Outgoing* const last = frames_.empty() ? nullptr : &frames_.back();
+    const bool fits = last != nullptr && last->frames == buffer_ && last->to == to && last->kind == kind &&
+                      last->event == event && buffer_->size() < kSharedBufferBytes &&
+                      (last->credit_bytes > 0) == with_credit;
     if (!fits) {
       if (frames_.empty()) frames_.reserve(effects_);
       buffer_ = std::make_shared<std::string>();
-      frames_.push_back(Outgoing{to, buffer_, 0, 0, 0});
+      frames_.push_back(Outgoing{to, buffer_, 0, 0, 0, kind, event});
     }
-    wire::append_text_frame(*buffer_, append_text);
     ++frames_.back().messages;
     return frames_.back();
   }
@@ -138,7 +200,7 @@ class EffectVisitor {
   EffectSink& sink_;
   const std::size_t effects_;
   std::vector<Outgoing>& frames_;
-  std::shared_ptr<std::string> buffer_;  // of the last text frames
+  std::shared_ptr<std::string> buffer_;  // of the last of `frames_`
   Recipients one_;
   std::vector<SendGoAway> sent_away_;
 };

@@ -1,4 +1,4 @@
-// Applies the core's effects. A frame for several clients is encoded once, and all frames of a turn are sent in one
+// Applies the core's effects. A message for several clients is encoded once as a frame and once as an event, and all frames of a turn are sent in one
 // batch. Every other effect becomes a call of EffectSink.
 #pragma once
 

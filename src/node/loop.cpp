@@ -434,6 +434,8 @@ void Loop::serve(server::HttpRequest&& request) {
     if (const auto revoke = revocation_calls_.begin(std::move(*call), wall_s())) step(*revoke);
     return;
   }
+  if (auto* follow = std::get_if<server::Allowed<server::FollowEvents>>(&action))
+    return parts_.server.follow(std::move(*follow));
   if (auto* event = std::get_if<server::Allowed<Event>>(&action)) return step(event->take());
 
   auto* ready_made = std::get_if<server::HttpResponse>(&action);

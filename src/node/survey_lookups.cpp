@@ -15,7 +15,7 @@ namespace {
 
 /// The core also has a connection for each open document, and those of Yjs clients without their rooms.
 bool is_json_client(ConnId conn) {
-  return kind_of(conn) == ConnKind::text;
+  return kind_of(conn) == ConnKind::text || is_stream(conn);
 }
 
 }  // namespace

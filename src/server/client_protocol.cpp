@@ -31,6 +31,11 @@ FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoin
 
 }  // namespace
 
+std::optional<std::uint64_t> expires_in_s(const access::Access& access) {
+  if (access.token == nullptr) return std::nullopt;
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(0, access.token->expires_s - wall_s()));
+}
+
 ClientProtocol::ClientProtocol(const Endpoint& endpoint, const ServerSettings& settings, const ServerSink& sink)
     : endpoint_(endpoint), sink_(sink), node_(settings.node), random_(random_seed()) {
   apply(settings);
@@ -49,7 +54,14 @@ void ClientProtocol::apply(const ServerPolicy& policy) {
 std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientHello&& hello) {
   auto access = access_with(client, hello.token);
   if (const auto* reason = std::get_if<std::string>(&access)) return refusal(ErrorCode::unauthorized, *reason);
-  client.access = std::move(std::get<access::Access>(access));
+  auto refused = identify(client, std::move(std::get<access::Access>(access)), std::move(hello));
+  if (!refused) report_opened(client);
+  return refused;
+}
+
+std::optional<SendError> ClientProtocol::identify(ClientState& client, access::Access access,
+                                                  wire::ClientHello&& hello) {
+  client.access = std::move(access);
   auto name = access::full_name(client.access, hello.client ? *hello.client : random_name());
   if (!name) {
     return refusal(ErrorCode::bad_message, "client must be at most 52 bytes: the node appends 12 that name the user");
@@ -59,16 +71,24 @@ std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientH
   if (client.user == nullptr && !(hello.name.empty() && hello.color.empty())) {
     client.user = std::make_shared<const User>(User{{}, std::move(hello.name), std::move(hello.color)});
   }
+  return std::nullopt;
+}
+
+void ClientProtocol::report_opened(ClientState& client) {
   client.opened = true;
   sink_.control(ConnOpened{client.conn, client.name, client.share, client.user});
-  return std::nullopt;
+}
+
+std::string ClientProtocol::welcome_for(const ClientState& client) const {
+  const wire::Limits told{endpoint_.message_bytes_max, limits_.channels_per_connection, limits_.publish_per_s,
+                          limits_.signal_per_s};
+  return wire::encode_welcome(node_, client.name, told, expires_in_s(client.access));
 }
 
 void ClientProtocol::open_without_rights(ClientState& client) {
   client.access = {nullptr, std::make_shared<const Rights>()};
   client.name = random_name();
-  client.opened = true;
-  sink_.control(ConnOpened{client.conn, client.name, client.share});
+  report_opened(client);
 }
 
 std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::string& token) {

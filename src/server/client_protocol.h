@@ -124,6 +124,11 @@ class ClientProtocol {
 
   /// For a client that is not `opened`. `unauthorized` must end its connection.
   std::optional<SendError> open(ClientState& client, wire::ClientHello&& hello);
+  /// The two steps of open(). The first one gives the client its rights, name and user.
+  std::optional<SendError> identify(ClientState& client, access::Access access, wire::ClientHello&& hello);
+  void report_opened(ClientState& client);
+  /// The `welcome` message for a client that is identified.
+  std::string welcome_for(const ClientState& client) const;
   /// Opens a connection whose client has a token for each of its rooms, and none for the connection.
   void open_without_rights(ClientState& client);
   /// Takes a new token. The connection, its name and its subscriptions stay.
@@ -189,6 +194,9 @@ class ClientProtocol {
   std::shared_ptr<const access::TokenChecker> tokens_;
   std::mt19937_64 random_;
 };
+
+/// Seconds until the token expires, at least 0. Nothing: there is no token.
+std::optional<std::uint64_t> expires_in_s(const access::Access& access);
 
 /// For Endpoint::protocol.
 template <typename Protocol>

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +15,15 @@
 #include "inkmesh/event.h"
 
 namespace inkmesh::server {
+
+/// GET /channels/{channel}/events: the server subscribes the request's connection.
+struct FollowEvents {
+  ConnId conn = 0;
+  Channel channel;
+  StartAt start;
+  access::Access access;                           ///< of the request
+  std::optional<std::uint32_t> poll_wait_ms = {};  ///< it is a long poll, which waits for news so long; see long_poll.h
+};
 
 /// The rate of a WebSocket that a request counts for. HTTP requests have no rate: a connection has one at a time.
 enum class CountsAs { nothing, publish, signal };
@@ -89,6 +100,8 @@ const char* no_fault(const Request& /*request*/) {
 
 template <>
 inline constexpr Needs<Subscribe> needs<Subscribe>{Right::read, CountsAs::nothing, cursor_bytes, no_fault};
+template <>
+inline constexpr Needs<FollowEvents> needs<FollowEvents>{Right::read, CountsAs::nothing, cursor_bytes, no_fault};
 template <>
 inline constexpr Needs<Unsubscribe> needs<Unsubscribe>{Right::none, CountsAs::nothing, no_bytes, no_fault};
 template <>

@@ -6,6 +6,7 @@
 namespace inkmesh::server {
 
 // With their names in IANA's registry (RFC 6455, section 11.7).
+constexpr std::uint16_t kCloseNormal = 1000;
 constexpr std::uint16_t kCloseProtocolError = 1002;
 constexpr std::uint16_t kCloseUnsupportedData = 1003;
 constexpr std::uint16_t kCloseInvalidPayload = 1007;

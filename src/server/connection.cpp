@@ -14,6 +14,7 @@
 #include "server/proxy_protocol.h"
 #include "server/refusal_texts.h"
 #include "server/shard.h"
+#include "wire/events.h"
 #include "wire/frames.h"
 
 namespace inkmesh::server {
@@ -246,7 +247,7 @@ void Connection::on_received(MonotonicMs now_ms) {
 }
 
 Transport::Taken Connection::on_read(const char* data, std::size_t size) {
-  if (protocol_ == nullptr) {
+  if (protocol_ == nullptr || events_ != nullptr) {
     discount_stall();
     return {size};
   }
@@ -409,6 +410,7 @@ void Connection::slow_down(std::uint32_t pause_ms) {
 }
 
 void Connection::send_message(std::string_view message) {
+  if (events_ != nullptr) return send_chunks(wire::event_of(message), 1);
   const bool binary = protocol_->endpoint().binary;
   send(wire::frame_of(message, binary ? websocket::Opcode::binary : websocket::Opcode::text), 1, 0);
 }
@@ -450,7 +452,8 @@ void Connection::update_reading() {
 void Connection::send(const SharedBytes& frames, std::size_t messages, std::size_t credit_bytes, bool crowd,
                       bool held) {
   if (phase_ != Phase::open || closing_since_ms_ != 0) return;
-  if (outbox_.bytes() + frames->size() > outbox_bytes_max(shard_->limits_)) end_writing();
+  // Send credit alone bounds a stream, whose long ids may exceed this limit once.
+  if (outbox_.bytes() + frames->size() > outbox_bytes_max(shard_->limits_) && events_ == nullptr) end_writing();
   if (writing_ended()) {
     // The node may wait for this credit before it lets reading continue.
     outbox_.skip(credit_bytes);
@@ -500,12 +503,14 @@ std::size_t Connection::answers_bytes_max() const {
 
 bool Connection::can_write() {
   return phase_ == Phase::open && !writing() && !outbox_.in_flight() &&
-         websocket_->get_state() == websocketpp::session::state::open;
+         (events_ != nullptr || websocket_->get_state() == websocketpp::session::state::open);
 }
 
 void Connection::flush() {
   // Closing below calls on_written(), which calls this function again.
   if (std::exchange(flushing_, true)) return;
+  // Here, so that a poll has all events of a turn.
+  if (events_ != nullptr && events_->poll) end_poll_if_due(monotonic_ms());
   while (outbox_.waiting() && can_write()) {
     std::array<iovec, kWriteBuffersMax> buffers;
     std::size_t count = 0;
@@ -600,7 +605,7 @@ void Connection::check_deadlines(std::uint64_t tick, MonotonicMs now_ms) {
       // From now on websocketpp has a timer for it.
       if (started_) return;
       due_ms = phase_since_ms_ + (idle() ? kHttpIdleMs : kHandshakeMs);
-      if (http_ != nullptr) due_ms += http_->reader.query_bytes() / kMessageBytesPerMs;
+      if (http_ != nullptr) due_ms += http_->reader.cursor_bytes() / kMessageBytesPerMs;
       if (now_ms >= due_ms && (http_ == nullptr || in_tls_handshake())) return cut();
       break;
     case Phase::receiving:
@@ -630,13 +635,17 @@ void Connection::check_tokens(MonotonicMs now_ms) {
 }
 
 void Connection::refresh_access(MonotonicMs now_ms) {
-  if (const char* reason = protocol_->refresh(client_, now_ms - phase_since_ms_)) {
-    close(protocol_->refusal_code(reason), reason);
-  }
+  const char* const reason = protocol_->refresh(client_, now_ms - phase_since_ms_);
+  if (reason == nullptr) return;
+  // A stream has no close frame to carry the reason.
+  if (events_ != nullptr) send_message(error_json(401, reason));
+  close(protocol_->refusal_code(reason), reason);
 }
 
 void Connection::check_open(MonotonicMs now_ms) {
-  if (closing_since_ms_ != 0 && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
+  // A proxy that holds a poll back would discard it if it were cut off.
+  const bool has_close_deadline = closing_since_ms_ != 0 && (events_ == nullptr || !events_->poll);
+  if (has_close_deadline && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
   if (planned_close_ != nullptr && now_ms >= planned_close_->due_ms)
     close(planned_close_->code, planned_close_->reason);
   refresh_access(now_ms);
@@ -645,7 +654,7 @@ void Connection::check_open(MonotonicMs now_ms) {
     update_reading();
   }
   if (close_held_until_ms_ != 0 && now_ms >= close_held_until_ms_) release_close_frame();
-  MonotonicMs due = check_activity(now_ms);
+  MonotonicMs due = events_ != nullptr ? check_events(now_ms) : check_activity(now_ms);
   if (phase_ != Phase::open) return;
   if (close_held_until_ms_ != 0) due = std::min(due, close_held_until_ms_);
   if (planned_close_ != nullptr) due = std::min(due, planned_close_->due_ms);
@@ -694,6 +703,7 @@ void Connection::begin_stop(std::uint32_t retry_ms) {
 }
 
 void Connection::stop_if_read() {
+  if (events_ != nullptr) return end_events();
   if (phase_ != Phase::open || closing_since_ms_ != 0 || has_unread_input()) return;
   // Posted, so that the handler of a completed read runs first.
   dispatch([this, keep = get_shared()] {
@@ -713,7 +723,7 @@ void Connection::close(std::uint16_t code, std::string reason) {
   closing_since_ms_ = monotonic_ms();
   close_code_ = code;
   close_reason_ = std::move(reason);
-  linger_for_upload();
+  if (events_ == nullptr) linger_for_upload();
   check_again(closing_since_ms_ + kCloseMs);
   shard_->flush_later(*this);
 }
@@ -737,6 +747,7 @@ void Connection::close_at_once(std::uint16_t code, std::string_view reason) {
 }
 
 void Connection::send_close_frame(std::uint16_t code, std::string_view reason) {
+  if (events_ != nullptr) return finish_events();
   std::error_code error;
   websocket_->close(code, close_reason_of(reason), error);
   if (error) cut();

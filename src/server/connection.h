@@ -1,7 +1,7 @@
 // One client of a shard: its HTTP requests, its messages, its unsent frames with their send credit, its rates and deadlines.
 //
 // Each connection begins with HTTP. A handshake for a WebSocket is read here, and then once more by websocketpp, which
-// answers it and reads the rest of the connection.
+// answers it and reads the rest of the connection. An event stream stays HTTP, see connection_events.cpp.
 //
 // What has reached this machine is handled, also if the client is gone: a failed write, a silent client and an overfull outbox
 // end only the writing (Transport::end_writing()). Reading continues at the usual pace to the end of the stream.
@@ -28,6 +28,7 @@
 #include "server/http.h"
 #include "server/http_reader.h"
 #include "server/listing_gate.h"
+#include "server/long_poll.h"
 #include "server/outbox.h"
 #include "server/server.h"
 #include "server/transport.h"
@@ -52,7 +53,7 @@ class Connection : public Transport, public FairQueue::Member {
     receiving,  ///< the body of an HTTP request is not complete
     waiting,    ///< an HTTP request waits for the node's answer
     answering,  ///< an HTTP answer is being sent
-    open,       ///< a WebSocket
+    open,       ///< a WebSocket or an event stream
     closed,     ///< websocketpp has ended it; its socket may still be read for a while
   };
 
@@ -112,6 +113,10 @@ class Connection : public Transport, public FairQueue::Member {
   void pause(bool paused);
   /// waiting: answers the HTTP request.
   void answer(HttpResponse&& response);
+  /// waiting: see Server::follow().
+  void follow(FollowEvents&& request);
+  /// After follow(): queues events. The first ones open the stream.
+  void send_events(const Outgoing& events, bool crowd);
 
   /// Ends the connection at once, without a close frame. Unread input is lost.
   void cut();
@@ -156,6 +161,13 @@ class Connection : public Transport, public FairQueue::Member {
     bool forwarded = false;  ///< `address_` is from this request's X-Forwarded-For, and not the one that has connected
   };
 
+  /// The event stream that answers the present request.
+  struct Events {
+    std::optional<LongPoll> poll;
+    MonotonicMs planned_end_ms = 0;  ///< of the poll, as the last check knew it
+    bool is_chunked = true;          ///< false for HTTP/1.0
+  };
+
   /// The answer to a WebSocket handshake that is not accepted.
   struct Refusal {
     int status;
@@ -196,6 +208,7 @@ class Connection : public Transport, public FairQueue::Member {
   std::optional<HttpResponse> begin_request();
   void ask_node();
   std::optional<HttpResponse> begin_sign_in();
+  std::optional<HttpResponse> check_token(bool probe);
   ListingCaller listing_caller();
   MonotonicMs answer_due_ms() const;
   void answer_for_late_node();
@@ -203,6 +216,16 @@ class Connection : public Transport, public FairQueue::Member {
   void on_answered();
   void end_request();
   void start_websocket();
+  void allow_origin(HttpResponse& response) const;
+
+  void open_events();
+  void send_chunks(const SharedBytes& chunks, std::size_t events = 0, std::size_t credit_bytes = 0, bool crowd = false);
+  void await_hangup();
+  MonotonicMs check_events(MonotonicMs now_ms);
+  void end_poll_if_due(MonotonicMs now_ms);
+  void end_events();
+  void finish_events();
+  void leave_events();
 
   // Callbacks of websocketpp.
   bool on_upgrade();
@@ -259,7 +282,8 @@ class Connection : public Transport, public FairQueue::Member {
     std::string reason;
   };
   std::unique_ptr<PlannedClose> planned_close_;
-  std::uint16_t close_code_ = 0;  // of the close frame that follows the outbox; 0: none
+  std::unique_ptr<Events> events_;  // null: no event stream
+  std::uint16_t close_code_ = 0;    // of the close frame that follows the outbox; 0: none
   Phase phase_ = Phase::handshake;
   bool flushing_ = false;
   bool over_rate_ = false;        // not read until its message rate allows, and `read_again_ms_` has come
@@ -286,7 +310,7 @@ class Connection : public Transport, public FairQueue::Member {
   std::size_t message_bytes_ = 0;  // of a message or body that is not handled yet, in whole kMessagePartBytes
   std::uint64_t tick_ = 0;         // of its valid entry in the timer wheel
   MonotonicMs phase_since_ms_ = 0;
-  MonotonicMs pinged_ms_ = 0;  // when the server last sent a ping
+  MonotonicMs pinged_ms_ = 0;  // when the server last sent a ping, or a comment
   MonotonicMs read_again_ms_ = 0;
   MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
   std::string pong_payload_;

@@ -53,7 +53,8 @@ HttpResponse preflight_answer() {
   answer.headers = {
       {"Access-Control-Allow-Methods", kMethods},
       {"Access-Control-Allow-Headers",
-       "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma"},
+       "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma, "
+       "Last-Event-ID"},
       {"Access-Control-Max-Age", "86400"}};
   return answer;
 }
@@ -98,7 +99,7 @@ void compress(HttpResponse& response, Deflater& deflater) {
 
 void Connection::read_request() {
   std::string& buffer = http_->buffer;
-  buffer.resize(std::clamp(http_->reader.body_left() + http_->reader.query_bytes(), kReadBytes, kBodyReadBytes));
+  buffer.resize(std::clamp(http_->reader.body_left() + http_->reader.cursor_bytes(), kReadBytes, kBodyReadBytes));
   async_read_at_least(1, buffer.data(), buffer.size(), [this](const std::error_code& error, std::size_t size) {
     if (error) return websocket_->terminate(error);
     guarded([&] { on_request_read(size); });
@@ -118,14 +119,14 @@ void Connection::on_request_read(std::size_t size) {
 void Connection::continue_request() {
   const HttpReader& reader = http_->reader;
   const HttpReader::State state = reader.state();
-  // A complete head has its query three times: as it arrived, parsed, and in the request to the node.
-  const std::size_t query_bytes = (state == HttpReader::State::head ? 1 : 3) * reader.query_bytes();
+  // A complete head has its cursor three times: as it arrived, parsed, and in the request to the node.
+  const std::size_t cursor_bytes = (state == HttpReader::State::head ? 1 : 3) * reader.cursor_bytes();
   const auto refuse = [this] {
     respond(http_error(503,
                        "this request, with other unfinished requests of your address, does not fit into free memory. "
                        "If it also fails alone, split it or raise limits.memory"));
   };
-  if (state == HttpReader::State::head) return hold_bytes(query_bytes) ? read_request() : refuse();
+  if (state == HttpReader::State::head) return hold_bytes(cursor_bytes) ? read_request() : refuse();
   // The head may name another address, for which the bytes count from now on.
   if (phase_ == Phase::handshake) hold_bytes(0);
   if (state == HttpReader::State::complete && websocketpp::processor::is_websocket_handshake(reader.request())) {
@@ -135,7 +136,7 @@ void Connection::continue_request() {
     if (auto answer = begin_request()) return respond(std::move(*answer));
   }
   if (state == HttpReader::State::refused) return respond(http_error(reader.status(), reader.reason()));
-  if (!hold_bytes(query_bytes + reader.body_bytes())) return refuse();
+  if (!hold_bytes(cursor_bytes + reader.body_bytes())) return refuse();
   state == HttpReader::State::complete ? ask_node() : read_request();
 }
 
@@ -178,6 +179,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   asked.content_type = request.get_header("Content-Type");
   asked.share = client_.share;
   asked.if_none_match = request.get_header("If-None-Match");
+  asked.last_event_id = request.get_header("Last-Event-ID");
   if (asked.method == "OPTIONS") {
     if (!request.get_header("Access-Control-Request-Method").empty()) return preflight_answer();
     // Load balancers ask so whether the node takes clients.
@@ -190,14 +192,37 @@ std::optional<HttpResponse> Connection::begin_request() {
   if (auto own = route_http(asked.method, asked.target, request.get_header("Accept-Encoding"), shard_->shared_.files))
     return own;
 
+  const bool is_welcome = path_of(asked.target) == kWelcomePath;
+  if (is_welcome || is_events_path(path_of(asked.target))) {
+    if (const auto reason = std::atomic_load(&shard_->shared_.refusal)) return http_error(503, *reason);
+  }
+  if (auto refusal = check_token(probe)) return refusal;
+  if (is_welcome) return shard_->events_protocol_->welcome(asked);
+  asked.may_list = is_open_listing || (asked.tokens != nullptr && asked.access.may(Right::admin, {}));
+  if (reader.state() == HttpReader::State::body && awaits_continue(request)) {
+    constexpr std::string_view answer = "HTTP/1.1 100 Continue\r\n\r\n";
+    const iovec part{const_cast<char*>(answer.data()), answer.size()};
+    static_cast<void>(send_now(&part, 1));
+  }
+  return std::nullopt;
+}
+
+/// Notes the rights of the request. Returns the refusal of its token.
+std::optional<HttpResponse> Connection::check_token(bool probe) {
+  const HttpReader::Request& request = http_->reader.request();
+  HttpRequest& asked = http_->asked;
+  const std::string_view path = path_of(asked.target);
   const access::TokenChecker* const tokens = asked.tokens.get();
-  const bool takes_no_token = is_before_sign_in(path_of(asked.target));
+  const bool takes_no_token = is_before_sign_in(path);
   std::optional<std::string> token = takes_no_token ? std::nullopt : bearer_token(request.get_header("Authorization"));
+  // An EventSource can set no header.
+  const std::string in_query = is_events_path(path) ? parameter_of(asked.target, "token") : std::string();
+  if (!in_query.empty()) token = in_query;
   // The operator needs these two to end a wait for nodes that will never return.
-  const bool is_way_out = path_of(asked.target) == "/status" || path_of(asked.target) == "/give-up";
+  const bool is_way_out = path == "/status" || path == "/give-up";
   if (token && tokens != nullptr && !tokens->knows_revocations() && !is_way_out) {
     const auto reason = std::atomic_load(&shard_->shared_.refusal);
-    if (path_of(asked.target) != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
+    if (path != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
     token.reset();
   }
   auto access = access::access_with(tokens, token, wall_s());
@@ -206,13 +231,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   } else if (probe || takes_no_token) {
     asked.access = {nullptr, tokens->anonymous()};
   } else {
-    return http_error(401, std::get<std::string>(access) + misplaced_token(request));
-  }
-  asked.may_list = is_open_listing || (tokens != nullptr && asked.access.may(Right::admin, {}));
-  if (reader.state() == HttpReader::State::body && awaits_continue(request)) {
-    constexpr std::string_view answer = "HTTP/1.1 100 Continue\r\n\r\n";
-    const iovec part{const_cast<char*>(answer.data()), answer.size()};
-    static_cast<void>(send_now(&part, 1));
+    return http_error(401, std::get<std::string>(access) + (in_query.empty() ? misplaced_token(request) : ""));
   }
   return std::nullopt;
 }
@@ -272,6 +291,7 @@ MonotonicMs Connection::answer_due_ms() const {
 /// The node's late answer must not be taken for that of the next request. A client that is still there sends that request again on
 /// a new connection. For one that has gone, the connection continues under a new id.
 void Connection::answer_for_late_node() {
+  leave_events();
   if (input_is_complete()) {
     client_.conn = shard_->renumber(*this);
   } else {
@@ -320,7 +340,16 @@ void Connection::hold_answer(HttpResponse& response) {
   }
 }
 
+/// Pages elsewhere may read the answer, because it depends on nothing that only a browser knows, except behind a proxy's login.
+void Connection::allow_origin(HttpResponse& response) const {
+  const HttpReader::Request& request = http_->reader.request();
+  const std::string& origin = request.get_header("Origin");
+  if (!origin.empty() && !admin_ && path_of(request.get_uri()) != kSignInPath && allows_page(request))
+    response.headers.emplace_back("Access-Control-Allow-Origin", origin);
+}
+
 void Connection::respond(HttpResponse&& response) {
+  leave_events();
   apply_conditions(http_->reader.request(), response);
   // The part of a refused body that has arrived is not counted while the socket lingers, so it must be freed.
   http_->reader.take_body();
@@ -331,12 +360,7 @@ void Connection::respond(HttpResponse&& response) {
     const HttpReader& reader = http_->reader;
     if (!admin_ && is_mistyped(reader.request(), response.status))
       response = missing_page(response.status, path_of(reader.request().get_uri()));
-    // Pages elsewhere may read the answer, because it depends on nothing that only a browser knows, except behind a proxy's login.
-    const std::string& origin = reader.request().get_header("Origin");
-    if (!origin.empty() && !admin_ && path_of(reader.request().get_uri()) != kSignInPath &&
-        allows_page(reader.request())) {
-      response.headers.emplace_back("Access-Control-Allow-Origin", origin);
-    }
+    allow_origin(response);
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);
     const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
     const bool complete = reader.state() == HttpReader::State::complete;

@@ -103,6 +103,13 @@ std::size_t host_at(std::string_view target) {
   return 0;
 }
 
+/// `/files/NAME` for `/channels/plan/files/NAME`. Empty for other paths.
+std::string_view behind_channel(std::string_view path) {
+  constexpr std::string_view channels = "/channels/";
+  const std::size_t folder = starts_with(path, channels) ? path.find('/', channels.size()) : std::string_view::npos;
+  return folder == std::string_view::npos ? std::string_view() : path.substr(folder);
+}
+
 }  // namespace
 
 // ---- requests -------------------------------------------------------------------------------------------------------
@@ -210,9 +217,12 @@ bool is_document_path(std::string_view path) {
 }
 
 bool is_file_path(std::string_view path) {
-  constexpr std::string_view channels = "/channels/";
-  const std::size_t folder = starts_with(path, channels) ? path.find('/', channels.size()) : std::string_view::npos;
-  return folder != std::string_view::npos && starts_with(path.substr(folder), "/files");
+  return starts_with(behind_channel(path), "/files");
+}
+
+bool is_events_path(std::string_view path) {
+  constexpr std::string_view events = "/events";
+  return behind_channel(path) == events;
 }
 
 SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
@@ -238,7 +248,7 @@ std::string http_date(std::int64_t seconds) {
   return text.data();
 }
 
-std::string head_of(const HttpResponse& response, bool keep) {
+std::string head_of(const HttpResponse& response, bool keep, BodyEnd end) {
   std::string head = "HTTP/1.1 " + std::to_string(response.status) + ' ' + reason_of(response.status) + "\r\n";
   const auto add = [&head](std::string_view name, std::string_view value) {
     head.append(name).append(": ").append(value).append("\r\n");
@@ -256,7 +266,9 @@ std::string head_of(const HttpResponse& response, bool keep) {
     add("Connection", "close");
   }
   if (!response.body.empty()) add("Content-Type", response.content_type);
-  if (response.status != 204 && response.status != 304) add("Content-Length", std::to_string(response.body.size()));
+  if (end == BodyEnd::last_chunk) add("Transfer-Encoding", "chunked");
+  if (end == BodyEnd::length && response.status != 204 && response.status != 304)
+    add("Content-Length", std::to_string(response.body.size()));
   for (const auto& [name, value] : response.headers)
     add(name, value);
   return head + cache_header_lines(response) + "\r\n";

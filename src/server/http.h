@@ -49,6 +49,8 @@ HttpResponse upgrade_required();
 bool is_document_path(std::string_view path);
 /// `/channels/{channel}/files`, and what is below it.
 bool is_file_path(std::string_view path);
+/// `/channels/{channel}/events`
+bool is_events_path(std::string_view path);
 
 /// The limit on the body of a request for this path. `document_bytes_max`: limits.document_message.
 SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max);
@@ -56,9 +58,12 @@ SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max);
 /// `Sun, 06 Nov 1994 08:49:37 GMT`, for a time in seconds since 1970.
 std::string http_date(std::int64_t seconds);
 
+/// How the client finds the end of a body.
+enum class BodyEnd { length, last_chunk, close };
+
 /// The status line and the headers of an answer, up to the blank line. `keep`: the client may send another request on the
 /// connection within kHttpIdleMs.
-std::string head_of(const HttpResponse& response, bool keep);
+std::string head_of(const HttpResponse& response, bool keep, BodyEnd end = BodyEnd::length);
 
 /// The server's answer for /healthz and files. Nothing for other paths: the node answers them.
 std::optional<HttpResponse> route_http(const std::string& method, std::string_view target,

@@ -100,9 +100,12 @@ HttpReader::State HttpReader::read(std::string_view bytes) {
     const std::size_t end = head_.find(kBlankLine, searched);
     const std::size_t size = end == std::string::npos ? head_.size() : end + kBlankLine.size();
     find_query();
-    if (query_bytes() > kCursorRequestBytesMax)
+    find_event_id(searched, size);
+    if (query_.size() > kCursorRequestBytesMax)
       return refuse(431, "the request's query has more than " + std::to_string(kCursorRequestBytesMax) + " bytes");
-    if (size - query_bytes() > websocketpp::http::max_header_size) {
+    if (event_id_.size() > kCursorRequestBytesMax)
+      return refuse(431, "Last-Event-ID has more than " + std::to_string(kCursorRequestBytesMax) + " bytes");
+    if (size - cursor_bytes() > websocketpp::http::max_header_size) {
       return refuse(431, "the request's line and headers have more than " +
                              std::to_string(websocketpp::http::max_header_size) + " bytes");
     }
@@ -148,7 +151,7 @@ void HttpReader::read_chunks(std::string_view& bytes) {
 }
 
 void HttpReader::find_query() {
-  if (query_begin_ == 0) {
+  if (query_.begin == 0) {
     constexpr std::string_view channels = " /channels/";
     // Enough for a method and a path with a percent-encoded channel.
     const std::string_view start = std::string_view(head_).substr(0, 4 * kChannelBytesMax);
@@ -156,16 +159,28 @@ void HttpReader::find_query() {
     if (space == std::string_view::npos || start.substr(space, channels.size()) != channels) return;
     const std::size_t mark = start.find_first_of("? \r", space + 1);
     if (mark == std::string_view::npos || start[mark] != '?') return;
-    query_begin_ = query_end_ = mark + 1;
+    query_ = {mark + 1, mark + 1};
   }
-  query_end_ = std::min(head_.find_first_of(" \r", query_end_), head_.size());
+  query_.end = std::min(head_.find_first_of(" \r", query_.end), head_.size());
+}
+
+/// The bytes before `new_from` were searched already.
+void HttpReader::find_event_id(std::size_t new_from, std::size_t head_size) {
+  constexpr std::string_view name = "\r\nLast-Event-ID:";
+  const std::string_view head = std::string_view(head_).substr(0, head_size);
+  for (std::size_t at = new_from - std::min(new_from, name.size()); event_id_.begin == 0; ++at) {
+    at = head.find('\r', at);
+    if (at == std::string_view::npos) return;
+    if (equal_in_any_case(head.substr(at, name.size()), name)) event_id_ = {at + name.size(), at + name.size()};
+  }
+  event_id_.end = std::min(head.find('\r', event_id_.end), head.size());
 }
 
 /// websocketpp would count the query towards its fixed limit.
 void HttpReader::parse_line(std::string line) {
-  line.erase(query_begin_, query_bytes());
+  line.erase(query_.begin, query_.size());
   request_.consume(line.data(), line.size());
-  request_.set_uri(normal_target(request_.get_uri() + head_.substr(query_begin_, query_bytes())));
+  request_.set_uri(normal_target(request_.get_uri() + head_.substr(query_.begin, query_.size())));
 }
 
 HttpReader::State HttpReader::parse_head() {

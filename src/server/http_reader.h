@@ -41,9 +41,10 @@ class HttpReader {
   bool idle() const {
     return head_.empty();
   }
-  /// The bytes that are here of the query of a channel's URL. It may hold a long cursor, so it has a limit of its own.
-  std::size_t query_bytes() const {
-    return query_end_ - query_begin_;
+  /// The bytes that are here of the query of a channel's URL, and of the value of Last-Event-ID. Each may hold a long cursor, so it has a
+  /// limit of its own.
+  std::size_t cursor_bytes() const {
+    return query_.size() + event_id_.size();
   }
   /// From State::body on: the request line and the headers as they arrived.
   std::string_view head() const {
@@ -78,7 +79,18 @@ class HttpReader {
   }
 
  private:
+  /// A part of `head_`.
+  struct Span {
+    std::size_t begin = 0;  ///< 0: the head has none so far
+    std::size_t end = 0;
+
+    std::size_t size() const {
+      return end - begin;
+    }
+  };
+
   void find_query();
+  void find_event_id(std::size_t new_from, std::size_t head_size);
   State parse_head();
   void parse_line(std::string line);
   State begin_body(bool has_length, bool has_coding);
@@ -89,8 +101,8 @@ class HttpReader {
   std::size_t document_bytes_max_ = LimitSettings().document_message_bytes;
   State state_ = State::head;
   std::string head_;
-  std::size_t query_begin_ = 0;  ///< in head_; 0: it has none so far
-  std::size_t query_end_ = 0;
+  Span query_;
+  Span event_id_;
   Request request_;
   std::size_t body_left_ = 0;
   std::optional<ChunkedBody> chunks_;

@@ -1,21 +1,14 @@
 // The messages of docs/reference/protocol.md: JSON in text frames.
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 
-#include "base/clock.h"
 #include "server/client_protocol.h"
 #include "wire/client_codec.h"
 
 namespace inkmesh::server {
 namespace {
-
-std::optional<std::uint64_t> expires_in_s(const access::Access& access) {
-  if (access.token == nullptr) return std::nullopt;
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(0, access.token->expires_s - wall_s()));
-}
 
 Reply answer(const SendError& error) {
   return Reply{wire::encode(error), is_clients_mistake(error.code)};
@@ -61,9 +54,7 @@ class JsonProtocol : public ClientProtocol {
       return answer(SendError{0, std::nullopt, ErrorCode::bad_message, "hello must be the first request", 0});
     }
     if (const auto refused = open(client, std::move(hello))) return answer_refused(*refused);
-    const wire::Limits told{endpoint().message_bytes_max, limits().channels_per_connection, limits().publish_per_s,
-                            limits().signal_per_s};
-    return Reply{wire::encode_welcome(node(), client.name, told, expires_in_s(client.access))};
+    return Reply{welcome_for(client)};
   }
 
   Reply handle(ClientState& client, wire::TokenRenewal&& renewal, MonotonicMs /*now_ms*/) {

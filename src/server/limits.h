@@ -37,6 +37,11 @@ constexpr std::size_t kMessageBytesPerMs = 4;      ///< and longer while so much
 constexpr MonotonicMs kCloseMs = 3'000;            ///< for unsent frames to leave before a close
 constexpr MonotonicMs kLastInputMs = 300'000;      ///< for the node to handle what a client sent before it went away
 
+// Event streams. The times are well below the 15 s after which the shipped nginx.conf gives up on a silent response.
+constexpr MonotonicMs kCommentMs = 8'000;                    ///< between two comments
+constexpr std::uint32_t kPollMs = 8'000;                     ///< the longest time of a long poll
+constexpr std::size_t kPollBytesMax = std::size_t{1} << 20;  ///< a long poll ends once it has so much
+
 /// How often a connection without a token is checked for its deadline.
 constexpr MonotonicMs kTokenCheckMs = 4'000;
 
@@ -46,7 +51,8 @@ constexpr std::uint64_t kServeCreditUs = 2'000;
 /// The most that one read of a client counts.
 constexpr std::uint64_t kChargeUsMax = 5'000;
 
-/// Of a JSON message, and of the query of a channel's URL. Both can carry a cursor, which grows by one origin with each restart.
+/// Of a JSON message, of the query of a channel's URL, and of Last-Event-ID. Each can carry a cursor, which grows by one origin with each
+/// restart.
 constexpr std::size_t kCursorRequestBytesMax = std::size_t{512} << 10;
 
 // Sizes.

@@ -16,15 +16,25 @@ constexpr bool is_binary(ConnId conn) {
   return kind_of(conn) == ConnKind::binary;
 }
 
-/// Frames for one or more connections. All of them share the buffer. If some read text frames and others binary ones, each
-/// kind needs an Outgoing of its own, with the same list.
+/// What the events for a stream are.
+enum class EventKind : std::uint8_t {
+  other,
+  strokes,
+  live,
+  signal,
+  last,  ///< the subscription has ended, and so does the stream
+};
+
+/// Frames for one or more connections. All of them share the buffer. If they are of several kinds, each kind needs an Outgoing of
+/// its own, with the same list.
 struct Outgoing {
   std::shared_ptr<const std::vector<ConnId>> to;  ///< ascending, of any shards
-  SharedBytes frames;                             ///< whole WebSocket frames, see wire/frames.h
-  std::size_t credit_bytes = 0;  ///< returned for each connection with SendCredit once `frames` are sent; 0: none
-  std::uint32_t messages = 1;    ///< number of frames
-  std::uint32_t mistakes = 0;    ///< number of frames that refuse what a correct client does not send
-  bool binary = false;           ///< the frames are for those of `to` that read binary ones
+  SharedBytes frames;                  ///< whole WebSocket frames (wire/frames.h), or whole events (wire/events.h)
+  std::size_t credit_bytes = 0;        ///< returned for each connection with SendCredit once `frames` are sent; 0: none
+  std::uint32_t messages = 1;          ///< number of frames
+  std::uint32_t mistakes = 0;          ///< number of frames that refuse what a correct client does not send
+  ConnKind kind = ConnKind::text;      ///< the frames are for those of `to` that are of this kind
+  EventKind event = EventKind::other;  ///< for ConnKind::stream
   std::shared_ptr<CompressedFrames> compressed = {};  ///< set by the server, if the frames are long enough
 };
 

@@ -323,8 +323,8 @@ void Server::send(std::vector<Outgoing>&& frames) {
     if (one.to->empty()) continue;
     const bool long_enough = one.frames->size() >= kCompressedBytesMin * one.messages;
     // Only binary messages are sent in fragments.
-    if (long_enough || (one.binary && has_fragments(*one.frames)))
-      one.compressed = std::make_shared<CompressedFrames>(one.frames);
+    const bool has_long_parts = long_enough || (one.kind == ConnKind::binary && has_fragments(*one.frames));
+    if (has_long_parts && one.kind != ConnKind::stream) one.compressed = std::make_shared<CompressedFrames>(one.frames);
     for (unsigned i = shard_of(one.to->front()); i <= shard_of(one.to->back()); ++i)
       shards |= std::uint64_t{1} << (i % kShardsMax);
   }
@@ -343,6 +343,13 @@ void Server::answer(ConnId conn, HttpResponse&& response) {
   if (shard >= workers_.size()) return;
   const auto kept = std::make_shared<HttpResponse>(std::move(response));
   workers_[shard]->call([conn, kept](Shard& to) { to.answer(conn, std::move(*kept)); });
+}
+
+void Server::follow(Allowed<FollowEvents>&& request) {
+  const auto kept = std::make_shared<FollowEvents>(request.take());
+  const std::size_t shard = shard_of(kept->conn);
+  if (shard >= workers_.size()) return;
+  workers_[shard]->call([kept](Shard& to) { to.follow(std::move(*kept)); });
 }
 
 void Server::close(ConnId conn, std::uint16_t code, std::string reason) {

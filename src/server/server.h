@@ -105,6 +105,7 @@ struct HttpRequest {
   std::shared_ptr<const access::TokenChecker> tokens = {};
   std::int64_t now_s = 0;         ///< when the request was complete, in seconds since 1970
   std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
+  std::string last_event_id = {};
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;
@@ -148,7 +149,7 @@ struct ServerSink {
   /// A request for the core. False: the node is too busy. Then the server answers `unavailable` with a retry_ms, and drops a
   /// signal.
   std::function<bool(Allowed<Event>&&)> request;
-  /// The node answers with Server::answer(). False: the node is too busy, and the server answers 503. So it does after
+  /// The node answers with Server::answer() or follow(). False: the node is too busy, and the server answers 503. So it does after
   /// 10 s without an answer, and drops a later one.
   std::function<bool(HttpRequest&&)> http;
   /// A request for an open document, also the first one, which opens it. False: the node is too busy. Then the server closes the
@@ -175,6 +176,7 @@ struct ServerShared;
 ///     error (10 a second, 100 at once). Too many correct messages are read more slowly instead.
 ///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. Answers over 10 MiB have a budget of their own. Each
 ///     budget always allows one answer. An answer is cut off if nothing of it can be sent for 10 s.
+///   - An event stream gets a comment instead of a ping, and is cut off when it has taken nothing for twice `limits.idle_ms`.
 ///   - A handshake may take 3 s. Over `limits.handshakes`, the oldest one is cut off.
 class Server {
  public:
@@ -212,7 +214,7 @@ class Server {
   /// later. So it gets some retries, see oversize_retries.h. Any thread.
   void set_may_be_behind(bool may_be_behind);
 
-  /// From now on new WebSocket handshakes get HTTP 503 with this reason. Other requests are served, and open connections
+  /// From now on new WebSocket handshakes and event streams get HTTP 503 with this reason. Other requests are served, and open connections
   /// stay. Empty: clients are taken again. Any thread.
   void refuse_clients(std::string reason);
 
@@ -221,7 +223,10 @@ class Server {
 
   void send(std::vector<Outgoing>&& frames);
   void answer(ConnId conn, HttpResponse&& response);
-  /// Sends what is unsent, then a close frame.
+  /// Instead of answer(): reports the request's connection as a new client of ConnKind::stream, and passes on its Subscribe. The response
+  /// starts with the first events that are sent to that client. Until then answer() can still refuse it.
+  void follow(Allowed<FollowEvents>&& request);
+  /// Sends what is unsent, then a close frame, or the end of an event stream.
   void close(ConnId conn, std::uint16_t code, std::string reason);
   /// Reads nothing of a WebSocket, or goes on: the node has not finished what the client sent.
   void pause(ConnId conn, bool paused);

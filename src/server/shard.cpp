@@ -53,6 +53,7 @@ Shard::Shard(unsigned index, ServerShared& shared, asio::io_context& io, Accepto
       pages_({}, {}),
       proxies_({}),
       io_(io),
+      events_protocol_(std::make_unique<EventsProtocol>(shared.settings, shared.sink)),
       connections_(random_seed()),
       wheel_(monotonic_ms()),
       tick_timer_(io),
@@ -86,6 +87,7 @@ void Shard::apply(const ServerPolicy& policy) {
   tokens_ = policy.tokens;
   for (const auto& protocol : protocols_)
     protocol->apply(policy);
+  events_protocol_->apply(policy);
   // Each connection checks itself anew, spread over some time.
   const MonotonicMs now_ms = monotonic_ms();
   connections_.for_each(
@@ -116,8 +118,12 @@ void Shard::send(const std::vector<Outgoing>& frames) {
   for (const Outgoing& one : frames) {
     const bool crowd = is_crowd(one);
     std::optional<SharedBytes> form;  // for those that read compressed frames; null while it is being made
-    for (Connection* connection : find_all(one.to, one.binary)) {
+    for (Connection* connection : find_all(one.to, one.kind)) {
       if (connection == nullptr) continue;
+      if (one.kind == ConnKind::stream) {
+        connection->send_events(one, crowd);
+        continue;
+      }
       const bool compressed = one.compressed != nullptr && connection->reads_compressed();
       connection->send(one.frames, one.messages, one.credit_bytes, crowd, compressed);
       if (one.mistakes > 0) connection->count_mistakes(one.mistakes);
@@ -137,13 +143,17 @@ SharedBytes Shard::compress(const Outgoing& one, std::uint64_t share) {
 }
 
 void Shard::release(const Outgoing& one, const SharedBytes& form) {
-  for (Connection* connection : find_all(one.to, one.binary)) {
+  for (Connection* connection : find_all(one.to, one.kind)) {
     if (connection != nullptr) connection->release(one.frames, form, is_crowd(one));
   }
 }
 
 void Shard::answer(ConnId conn, HttpResponse&& response) {
   if (Connection* connection = find(conn)) connection->answer(std::move(response));
+}
+
+void Shard::follow(FollowEvents&& request) {
+  if (Connection* connection = find(request.conn)) connection->follow(std::move(request));
 }
 
 void Shard::close(ConnId conn, std::uint16_t code, std::string reason) {
@@ -173,19 +183,19 @@ std::string Shard::paths() const {
 }
 
 /// The result is valid until the next call.
-const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std::vector<ConnId>>& list, bool binary) {
+const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind) {
   if (list->size() >= kManyRecipients) {
     for (const Found& known : found_) {
-      if (known.list == list && known.binary == binary) return known.connections;
+      if (known.list == list && known.kind == kind) return known.connections;
     }
   }
-  const ConnId begin = conn_as(binary ? ConnKind::binary : ConnKind::text, ConnId{index_} << kConnShardShift);
+  const ConnId begin = conn_as(kind, ConnId{index_} << kConnShardShift);
   const auto first = std::lower_bound(list->begin(), list->end(), begin);
   const auto last = std::lower_bound(first, list->end(), begin + kConnCounterMax);
   const bool many = static_cast<std::size_t>(last - first) >= kManyRecipients;
   Found& made = many ? found_[found_next_++ % found_.size()] : found_once_;
   made.list = many ? list : nullptr;
-  made.binary = binary;
+  made.kind = kind;
   made.connections.clear();
   for (auto at = first; at != last; ++at) {
     Connection* const connection = find(*at);
@@ -335,12 +345,15 @@ ConnId Shard::next_id() {
   return (ConnId{index_} << kConnShardShift) | ++last_conn_;
 }
 
-ConnId Shard::renumber(const Connection& connection) {
+ConnId Shard::renumber(Connection& connection) {
   const ConnId old = number_of(connection.id());
   const ConnId conn = next_id();
   const std::shared_ptr<Connection> kept = connections_.at(old);  // a copy: the next line may move the entry
   connections_.at(conn) = kept;
   connections_.erase(old);
+  // These lists have the old id.
+  found_.fill({});
+  connection.crowd_pending = connection.credit_pending = false;
   return conn;
 }
 
@@ -452,8 +465,7 @@ void Shard::remove(Connection& connection) {
   if (connection.flush_pending) {
     to_flush_.erase(std::remove(to_flush_.begin(), to_flush_.end(), &connection), to_flush_.end());
   }
-  for (Found& known : found_)
-    known = Found{};
+  found_.fill({});
   queue_.leave(connection);
   connections_.erase(number_of(connection.id()));
   finish_if_drained();

@@ -25,6 +25,7 @@
 #include "server/compression.h"
 #include "server/connection.h"
 #include "server/deflate.h"
+#include "server/events_protocol.h"
 #include "server/fair_thread.h"
 #include "server/http.h"
 #include "server/server.h"
@@ -116,6 +117,7 @@ class Shard {
   }
   void send(const std::vector<Outgoing>& frames);
   void answer(ConnId conn, HttpResponse&& response);
+  void follow(FollowEvents&& request);
   void close(ConnId conn, std::uint16_t code, std::string reason);
   void pause(ConnId conn, bool paused);
   void apply(const ServerPolicy& policy);
@@ -137,10 +139,10 @@ class Shard {
     asio::steady_timer retry;
     asio::ip::tcp::endpoint peer;  ///< of the accepted socket, which cannot name it after a reset
   };
-  /// The connections of one list of recipients that are in this shard and read one kind of frames. Ended ones may be null.
+  /// The connections of one list of recipients that are in this shard and of one kind. Ended ones may be null.
   struct Found {
     std::shared_ptr<const std::vector<ConnId>> list;
-    bool binary = false;
+    ConnKind kind = ConnKind::text;
     std::vector<Connection*> connections;
   };
 
@@ -149,13 +151,13 @@ class Shard {
   void admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket);
   ConnId next_id();
   /// Returns a new id for the connection, which must take it. What comes for its old id is dropped.
-  ConnId renumber(const Connection& connection);
+  ConnId renumber(Connection& connection);
   void end_a_handshake(std::uint64_t newcomer_share);
   void enter_handshakes(const Connection& connection);
   void leave_handshakes(const Connection& connection);
 
   Connection* find(ConnId conn);
-  const std::vector<Connection*>& find_all(const std::shared_ptr<const std::vector<ConnId>>& list, bool binary);
+  const std::vector<Connection*>& find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind);
   /// Null: there is no endpoint at that path.
   ClientProtocol* protocol_at(std::string_view path) const;
   /// Of all endpoints, for people: "/ws".
@@ -203,6 +205,7 @@ class Shard {
   asio::io_context& io_;
   WsServer endpoint_;
   std::vector<std::unique_ptr<ClientProtocol>> protocols_;  // one for each endpoint
+  std::unique_ptr<EventsProtocol> events_protocol_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   SplitMap<ConnId, std::shared_ptr<Connection>> connections_;  // seeded, because clients decide which ids stay
   FairQueue queue_{kServeCreditUs};  // connections with received bytes, by the time that they have used in us

@@ -74,6 +74,9 @@ void append(std::string& out, const Channel& channel, const Signal& signal);
 /// The page as GET /channels/{channel}/strokes answers it.
 void append(std::string& out, const HistoryPage&);
 
+/// Appends a cursor as JSON, which parse_cursor() reads.
+void append_cursor(std::string& out, const Cursor& cursor);
+
 /// Appends one message with the strokes from index `from` on: as many as fit into 32 KiB, and at least one. All strokes are
 /// of one channel. The message is a `stroke` if `strokes` has one element, else `strokes`. Returns the index after the
 /// last appended stroke.

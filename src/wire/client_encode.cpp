@@ -58,16 +58,6 @@ std::size_t bytes_of(const Cursor& cursor) {
   return 2 + cursor.size() * (kOriginBytesMax + kNumberChars);
 }
 
-void put_cursor(std::string& out, const Cursor& cursor) {
-  out.push_back('{');
-  std::string_view comma;
-  for (const auto& [origin, seq] : cursor.seqs()) {
-    put(out, comma, "\"", origin, "\":", seq);
-    comma = ",";
-  }
-  out.push_back('}');
-}
-
 std::size_t bytes_of(const std::vector<Present>& present) {
   return 2 + present.size() * (kClientBytesMax + kNodeIdBytesMax);
 }
@@ -211,6 +201,16 @@ static_assert(kErrors.size() == static_cast<std::size_t>(ErrorCode::unavailable)
 
 }  // namespace
 
+void append_cursor(std::string& out, const Cursor& cursor) {
+  out.push_back('{');
+  std::string_view comma;
+  for (const auto& [origin, seq] : cursor.seqs()) {
+    put(out, comma, "\"", origin, "\":", seq);
+    comma = ",";
+  }
+  out.push_back('}');
+}
+
 std::string encode_welcome(const NodeId& node, const ClientName& client, const Limits& limits,
                            std::optional<std::uint64_t> token_expires_in_s) {
   std::string out;
@@ -243,14 +243,14 @@ void append(std::string& out, const SendSubscribed& answer) {
   make_room(out, answer.channel.size() + bytes_of(answer.cursor));
   put(out, R"({"type":"subscribed","id":)", answer.id, R"(,"channel":")", answer.channel, R"(","mode":")",
       name_of(answer.mode), R"(","cursor":)");
-  put_cursor(out, answer.cursor);
+  append_cursor(out, answer.cursor);
   put(out, "}");
 }
 
 void append(std::string& out, const SendLive& answer) {
   make_room(out, answer.channel.size() + bytes_of(answer.cursor));
   put(out, R"({"type":"live","channel":")", answer.channel, R"(","cursor":)");
-  put_cursor(out, answer.cursor);
+  append_cursor(out, answer.cursor);
   put(out, R"(,"complete":)", boolean(answer.complete), "}");
 }
 
@@ -321,7 +321,7 @@ void append(std::string& out, const HistoryPage& page) {
   put(out, R"({"strokes":[)");
   put_strokes(out, page.strokes, 0, page.strokes.size());
   put(out, R"(],"cursor":)");
-  put_cursor(out, page.cursor);
+  append_cursor(out, page.cursor);
   put(out, R"(,"more":)", boolean(page.more), R"(,"complete":)", boolean(page.complete));
   put(out, R"(,"version":")", core::version_text(core::version_of(page.cursor)), R"("})");
 }

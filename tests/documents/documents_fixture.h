@@ -271,7 +271,7 @@ class DocumentsTest : public ::testing::Test {
     node.also(output);
     for (const server::Outgoing& outgoing : output.frames) {
       for (const ConnId conn : *outgoing.to) {
-        EXPECT_TRUE(outgoing.binary);
+        EXPECT_EQ(outgoing.kind, ConnKind::binary);
         node.frames[conn] += *outgoing.frames;
         node.unsent[conn] += outgoing.credit_bytes;
       }

@@ -1,4 +1,4 @@
-// An HTTP request: `METHOD target`, a line break, the body. It is answered, refused with a JSON error, or becomes an
+// An HTTP request: `METHOD target`, a line break, the body, which also serves as Last-Event-ID. It is answered, refused with a JSON error, or becomes an
 // event within the limits of the protocol.
 #include <memory>
 #include <string>
@@ -7,6 +7,7 @@
 #include "model/revocation_stroke.h"
 #include "node/http/http_routes.h"
 #include "server/http.h"
+#include "server/limits.h"
 #include "target.h"
 #include "wire/client_codec.h"
 #include "wire/mesh_codec.h"
@@ -86,10 +87,25 @@ void check_as_revocation(server::HttpRequest request) {
     expect(core::revocation_data(*revocation) == request.body);
 }
 
-void check(const HistoryRequest& ask) {
-  expect(ask.conn == kConn && valid_client_channel(ask.channel) && ask.start.since <= kNumberMax);
-  for (const auto& [origin, seq] : ask.start.cursor.seqs())
+void check(const StartAt& start) {
+  expect(start.since <= kNumberMax && start.last <= kLastMax);
+  for (const auto& [origin, seq] : start.cursor.seqs())
     expect(plausible_origin(origin) && seq <= kNumberMax);
+}
+
+void check(const HistoryRequest& ask) {
+  expect(ask.conn == kConn && valid_client_channel(ask.channel));
+  check(ask.start);
+}
+
+/// The cursor comes back as the id of the first event, where it must be one line that means the same.
+void check(const server::FollowEvents& follow) {
+  expect(follow.conn == kConn && valid_client_channel(follow.channel));
+  expect(follow.poll_wait_ms.value_or(0) <= server::kPollMs);
+  check(follow.start);
+  std::string id;
+  wire::append_cursor(id, follow.start.cursor);
+  expect(id.find_first_of("\r\n") == std::string::npos && wire::parse_cursor(id) == follow.start.cursor);
 }
 
 void check(const Event& event) {
@@ -124,6 +140,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   request.method = fuzz::cut(line, ' ');
   request.target = line;
   request.body = rest;
+  request.last_event_id = rest;
   if (const auto own = server::route_http(request.method, request.target, rest, files)) check(*own);
   check_as_revocation(request);
   const fuzz::Growth growth = line.find("/documents/") == std::string_view::npos ? kGrowth : kDocumentGrowth;

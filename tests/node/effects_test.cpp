@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/effects.h"
+#include "wire/events.h"
 
 namespace inkmesh::node::effects_test {
 namespace {
@@ -128,6 +129,41 @@ TEST(Effects, AStrokeIsEncodedOnceForAllItsRecipients) {
   ASSERT_THAT(noted.batches[0], SizeIs(1));
   EXPECT_EQ(noted.batches[0][0].to, everyone) << "the list is shared, not copied";
   EXPECT_EQ(noted.batches[0][0].credit_bytes, 300U);
+}
+
+TEST(Effects, StreamsShareEventsWhoseIdsAreTheCursorsAfterThem) {
+  Noted noted;
+  Effects effects;
+  const Recipients everyone = conns({1, conn_as(ConnKind::stream, 2), conn_as(ConnKind::stream, 3)});
+  Stroke with_lines = *stroke(2);
+  with_lines.data = "[1,\r\n\n2]";
+  const auto before = std::make_shared<const Cursor>(Cursor::Map{{"ws2~h80c3jzt", 7}});
+  effects.emplace_back(
+      DeliverStrokes{everyone, {stroke(1, 40'000), std::make_shared<const Stroke>(with_lines)}, 300, before, 20});
+  apply_effects(effects, noted.buffer, noted);
+  std::string events;
+  std::size_t credit_bytes = 0;
+  for (const server::Outgoing& one : noted.batches.at(0)) {
+    EXPECT_EQ(one.to, everyone);
+    if (one.kind != ConnKind::stream) continue;
+    events += *wire::without_chunks(*one.frames);
+    credit_bytes += one.credit_bytes;
+  }
+  EXPECT_THAT(events, HasSubstr("x\"}]}\nid: {\"ws1~5k2m9x1q\":1,\"ws2~h80c3jzt\":7}\n\ndata: {"));
+  EXPECT_THAT(events, testing::EndsWith("[1,   2]}]}\nid: {\"ws1~5k2m9x1q\":2,\"ws2~h80c3jzt\":7}\n\n"));
+  EXPECT_EQ(credit_bytes, 320U);
+}
+
+TEST(Effects, AnErrorRefusesAStreamOrEndsIt) {
+  Noted noted;
+  Effects effects;
+  effects.emplace_back(SendError{conn_as(ConnKind::stream, 1), 0, ErrorCode::deleted, "no", 0});
+  effects.emplace_back(SendError{conn_as(ConnKind::stream, 2), std::nullopt, ErrorCode::forbidden, "no more", 0});
+  apply_effects(effects, noted.buffer, noted);
+  EXPECT_EQ(noted.answers.at(0).second.status, 410);
+  ASSERT_THAT(noted.batches.at(0), SizeIs(1));
+  EXPECT_EQ(noted.batches[0][0].event, server::EventKind::last);
+  EXPECT_THAT(*noted.batches[0][0].frames, HasSubstr("no more\"}\n\n"));
 }
 
 TEST(Effects, JsonIsWrittenOnlyIfAClientReadsIt) {

@@ -12,6 +12,7 @@ inkmesh_test(test_server
     compression_test.cpp
     deflate_test.cpp
     endpoints_test.cpp
+    events_test.cpp
     frame_walk_test.cpp
     frames_out_test.cpp
     handshake_test.cpp
@@ -33,7 +34,7 @@ inkmesh_test(test_server
 target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
 
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:CompressionTest.*:Endpoints.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.

@@ -137,7 +137,7 @@ TEST_F(Endpoints, FramesForAMixedAudienceReachThoseThatReadThem) {
   ASSERT_EQ(everyone->size(), 2U);
   std::vector<Outgoing> both;
   both.push_back(Outgoing{everyone, wire::frame_of("text"), 5});
-  both.push_back(Outgoing{everyone, wire::frame_of("bytes", websocket::Opcode::binary), 7, 1, 0, true});
+  both.push_back(Outgoing{everyone, wire::frame_of("bytes", websocket::Opcode::binary), 7, 1, 0, ConnKind::binary});
   server->send(std::move(both));
   EXPECT_EQ(json.read_text(), "text");
   const auto frame = echo.read_frame();

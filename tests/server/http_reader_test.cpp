@@ -74,6 +74,23 @@ TEST(HttpReader, OnlyTheQueryOfAChannelMayBeLong) {
   }
 }
 
+TEST(HttpReader, OneLastEventIdMayBeAsLongAsAQuery) {
+  const std::string id(kCursorRequestBytesMax, 'x');
+  for (const std::size_t part : {std::size_t{7}, 4 * id.size()}) {
+    const auto status = [part](const std::string& headers, const std::string& query = "") {
+      const std::string head = "GET /channels/a/events?" + query + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n\r\n";
+      HttpReader reader;
+      for (std::size_t at = 0; at < head.size() && reader.state() == State::head; at += part)
+        reader.read(std::string_view(head).substr(at, part));
+      return reader.state() == State::complete ? 200 : reader.status();
+    };
+    EXPECT_EQ(status("last-event-id:" + id + "\r\nX: x", id), 200);
+    EXPECT_EQ(status("Last-Event-ID:" + id + "x"), 431);
+    EXPECT_EQ(status("Last-Event-ID: 1\r\nLast-Event-ID:" + id), 431);
+    EXPECT_EQ(status("X-Last-Event-ID:" + id), 431);
+  }
+}
+
 TEST(HttpReader, ABodyThatWouldHaveToBeUnpackedIsRefusedOnEveryRoute) {
   for (const char* route :
        {"POST /channels/a", "POST /channels/a/files", "PUT /channels/a/files/0", "POST /documents/a"}) {

@@ -122,7 +122,7 @@ TEST_F(LongMessages, AnotherLimitCountsForOpenConnections) {
     settings.limits.document_message_bytes = bytes;
     server->apply(settings);
     const auto to = std::make_shared<const std::vector<ConnId>>(1, conn);
-    server->send({Outgoing{to, wire::frame_of("applied", websocket::Opcode::binary), 0, 1, 0, true}});
+    server->send({Outgoing{to, wire::frame_of("applied", websocket::Opcode::binary), 0, 1, 0, ConnKind::binary}});
     EXPECT_EQ(next(one), "applied");
   };
   set_limit(2 * kMebibyte);
@@ -187,7 +187,7 @@ TEST_F(LongMessages, FragmentsInSeveralBuffersAreOneCompressedMessage) {
   for (const auto& [first, text] : parts) {
     std::string fragment = *wire::frame_of(text);
     fragment[0] = static_cast<char>(first);
-    server->send({Outgoing{to, std::make_shared<const std::string>(fragment), 1, 1, 0, true}});
+    server->send({Outgoing{to, std::make_shared<const std::string>(fragment), 1, 1, 0, ConnKind::binary}});
   }
   std::string payload;
   std::string whole;

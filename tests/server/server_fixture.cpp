@@ -115,6 +115,11 @@ void TestServer::answer(ConnId conn, HttpResponse&& response) {
   call([this, conn, kept] { server_.answer(conn, std::move(*kept)); });
 }
 
+void TestServer::follow(Allowed<FollowEvents>&& request) {
+  auto kept = std::make_shared<Allowed<FollowEvents>>(std::move(request));
+  call([this, kept] { server_.follow(std::move(*kept)); });
+}
+
 void TestServer::close(ConnId conn, std::uint16_t code, std::string reason) {
   call([this, conn, code, reason = std::move(reason)] { server_.close(conn, code, reason); });
 }

@@ -74,6 +74,8 @@ class TestServer {
 
   void send(std::vector<Outgoing>&& frames);
   void answer(ConnId conn, HttpResponse&& response);
+  /// Also from a function of the sink.
+  void follow(Allowed<FollowEvents>&& request);
   void close(ConnId conn, std::uint16_t code, std::string reason);
   void pause(ConnId conn, bool paused);
   void apply(const ServerPolicy& policy);

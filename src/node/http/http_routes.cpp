@@ -12,10 +12,10 @@
 #include "base/reserved_names.h"
 #include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
-#include "model/timestamp_unit.h"
 #include "node/http/listing_routes.h"
 #include "node/http/request_input.h"
 #include "node/http/sign_in_routes.h"
+#include "node/http/start_query.h"
 #include "node/status/status_json.h"
 #include "server/http.h"
 #include "server/listing_gate.h"
@@ -26,6 +26,7 @@ namespace inkmesh::node {
 namespace {
 
 using server::Asked;
+using server::FollowEvents;
 using server::HttpRequest;
 using server::HttpResponse;
 
@@ -59,29 +60,6 @@ std::pair<std::string_view, std::string_view> split_target(std::string_view targ
   const std::size_t mark = target.find('?');
   if (mark == std::string_view::npos) return {target, {}};
   return {target.substr(0, mark), target.substr(mark + 1)};
-}
-
-TimeUs read_since(std::string_view digits) {
-  const std::string rule = "since must be a whole number of microseconds since 1970";
-  const std::optional<TimeUs> since = parse_whole_number(digits);
-  if (!since) throw BadRequest(rule);
-  if (looks_like_seconds_or_ms(*since)) throw BadRequest(rule + ", but looks like seconds or milliseconds");
-  return *since;
-}
-
-StartAt read_history_start(const QueryParameters& query) {
-  StartAt start;
-  if (query.has("cursor") && query.has("since")) throw BadRequest("give one cursor or one since, not both");
-  if (query.has("cursor")) {
-    std::optional<Cursor> cursor = query.cursor();
-    if (!cursor) throw BadRequest("cursor must be a JSON object of origins and seqs");
-    start.kind = StartAt::Kind::cursor;
-    start.cursor = std::move(*cursor);
-  } else if (query.has("since")) {
-    start.kind = StartAt::Kind::since;
-    start.since = read_since(query.text("since"));
-  }
-  return start;
 }
 
 Asked<DeleteChannel> deletion_of(const Channel& drawing, const HttpRequest& request, std::string_view query) {
@@ -160,12 +138,11 @@ Asked<Publish> read_removal(HttpRequest& request, const ChannelAddress& address)
 }
 
 Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& address) {
-  const QueryParameters query(address.query, {"cursor", "since", "removed"}, CallKind::read);
-  const std::string removed = query.has("removed") ? query.text("removed") : "0";
-  const bool wants_removed = removed == "1" || removed == "true" || removed == "True";
-  if (!wants_removed && removed != "0" && removed != "false" && removed != "False")
-    throw BadRequest("removed must be 1, for removed strokes too, or 0");
-  return HistoryRequest{request.conn, address.channel(), read_history_start(query), false, wants_removed};
+  return read_history_query(request, address.channel(), address.query);
+}
+
+Asked<FollowEvents> read_events(HttpRequest& request, const ChannelAddress& address) {
+  return read_events_query(request, address.channel(), address.query);
 }
 
 /// The answer to an address that must name a file and does not. Nothing: it does.
@@ -221,11 +198,12 @@ struct Route {
 };
 
 constexpr Route kRoutes[] = {
-    {2, "", "DELETE", take<Event, read_deletion>},       {3, "strokes", "GET", take<Event, read_history>},
-    {3, "strokes", "HEAD", take<Event, read_history>},   {3, "strokes", "POST", take<Event, read_publish>},
-    {5, "strokes", "DELETE", take<Event, read_removal>}, {3, "files", "POST", take<StoreFile, read_store>},
-    {4, "files", "GET", take<LoadFile, read_load>},      {4, "files", "HEAD", take<LoadFile, read_load>},
-    {4, "files", "PUT", take<StoreFile, read_store>},
+    {2, "", "DELETE", take<Event, read_deletion>},          {3, "strokes", "GET", take<Event, read_history>},
+    {3, "strokes", "HEAD", take<Event, read_history>},      {3, "strokes", "POST", take<Event, read_publish>},
+    {5, "strokes", "DELETE", take<Event, read_removal>},    {3, "files", "POST", take<StoreFile, read_store>},
+    {4, "files", "GET", take<LoadFile, read_load>},         {4, "files", "HEAD", take<LoadFile, read_load>},
+    {4, "files", "PUT", take<StoreFile, read_store>},       {3, "events", "GET", take<FollowEvents, read_events>},
+    {3, "events", "HEAD", take<FollowEvents, read_events>},
 };
 
 /// Nothing: there is no such address.

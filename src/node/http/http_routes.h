@@ -65,11 +65,12 @@ struct LoadDocument {
 /// Of the answer to LoadDocument: `false` if nodes that do not answer may have more.
 inline constexpr std::string_view kCompleteHeader = "Inkmesh-Complete";
 
-/// A finished response, a report to write, a survey, a revocation, a file or document to store or load, or an event for the core. The core answers
-/// the event with an HttpAnswer for the same `conn`.
+/// A finished response, a report to write, a survey, a revocation, a file or document to store or load, an event stream, or an event for
+/// the core. The core answers that event with an HttpAnswer for the same `conn`.
 using HttpAction =
     std::variant<server::HttpResponse, Report, surveys::Request, server::Allowed<StoreFile>, server::Allowed<LoadFile>,
-                 server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>, RevocationCall>;
+                 server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>, RevocationCall,
+                 server::Allowed<server::FollowEvents>>;
 using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
 
 /// The server itself answers /healthz and the pages, see server/http.h.

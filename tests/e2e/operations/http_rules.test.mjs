@@ -24,6 +24,8 @@ const BODIES = {
 };
 const QUERIES = {
   readHistory: ['since=0'],
+  followDrawing: ['once=1', 'wait=0'],
+  readWelcome: ['client=ann'],
   listChanges: ['prefix=pl'],
   listDocuments: ['prefix=team%207'],
   giveUpNodes: ['nodes=ws9'],
@@ -43,6 +45,7 @@ const VOLATILE = [
   'listConnections',
   'makeLink',
   'renewSignIn',
+  'readWelcome',
 ];
 const HANDSHAKE = {
   connection: ['keep-alive', 'upgrade'],
@@ -155,7 +158,7 @@ describe('the rules of HTTP', () => {
         const { status, headers } = await ask(id, changes);
         if (status === 101) continue;
         const mayBeKept = isStatic && [200, 304].includes(status) && changes.method !== 'OPTIONS';
-        assert.match(headers['cache-control'], mayBeKept ? /^no-cache$|immutable$/ : /^no-store$/, `status ${status}`);
+        assert.match(headers['cache-control'], mayBeKept ? /^no-cache$|immutable$/ : /^no-store(, no-transform)?$/, `status ${status}`);
         assert.match(headers.vary, /^Accept-Encoding, Origin(, Accept)?$/, `status ${status}`);
       }
     });
@@ -185,6 +188,7 @@ describe('the rules of HTTP', () => {
       const plain = await ask(id);
       assert.deepEqual(comparable(await ask(id, { method: 'HEAD' })), { ...comparable(plain), body: '' });
       if (REDIRECTS.includes(id)) return assert.equal((await ask(id, { headers: { 'if-none-match': '*' } })).status, 302);
+      if (id === 'followDrawing') return assert.equal((await ask(id, { headers: { 'if-none-match': '*' } })).status, 200);
       const { etag = '*' } = plain.headers;
       const unchanged = await ask(id, { headers: { 'if-none-match': ['"a"', etag] } });
       assert.deepEqual([unchanged.status, unchanged.body, unchanged.headers.etag], [304, '', plain.headers.etag]);

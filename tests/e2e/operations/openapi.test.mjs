@@ -147,7 +147,21 @@ describe('without auth', () => {
     assert.equal(page.strokes.length, 3);
     assert.deepEqual((await call(url, 'readHistory', 200, { given: { ...given, cursor: page.cursor } })).json.strokes, []);
     await call(url, 'readHistory', 200, { given: { ...given, since: first.ts } });
+    await call(url, 'readHistory', 200, { given: { ...given, last: 1 } });
     await call(url, 'readHistory', 400, { given: { ...given, removed: 2 }, isWrong: true });
+  });
+
+  it('events', async () => {
+    const given = { channel: 'drawing_a', once: 1, wait: 0 };
+    const modeOf = async (start) => /"mode":"(\w+)"/.exec((await call(url, 'followDrawing', 200, { given: { ...given, ...start } })).bytes)[1];
+    const starts = [{}, { cursor: { 'ws1~aaaaaaaa': 1 } }, { since: 1 }, { last: 1 }, { live: 1 }, { last: 1, 'Last-Event-ID': '{}' }];
+    assert.deepEqual(await Promise.all(starts.map(modeOf)), ['full', 'delta', 'since', 'last', 'live', 'delta']);
+    for (const wrong of [{ last: 10_001 }, { live: 2 }, { once: 2 }, { wait: 9 }]) {
+      await call(url, 'followDrawing', 400, { given: { ...given, ...wrong }, isWrong: true });
+    }
+    await call(url, 'followDrawing', 400, { given: { ...given, 'Last-Event-ID': '7' } });
+    assert.equal((await call(url, 'readWelcome', 200, { given: { client: 'ann' } })).json.client, 'ann');
+    await call(url, 'readWelcome', 400, { given: { client: 'a b' }, isWrong: true });
   });
 
   it('files', async () => {
@@ -336,7 +350,7 @@ describe('with auth', () => {
       const request = sampleOf(operation);
       await call(url, operation.operationId, 401, request);
       await call(url, operation.operationId, 401, { ...request, token: 'wrong' });
-      await call(url, operation.operationId, 403, { ...request, token: issuer.token({ other: 'read' }) });
+      await call(url, operation.operationId, operation.responses[403] ? 403 : 200, { ...request, token: issuer.token({ other: 'read' }) });
     });
   }
 

@@ -22,7 +22,7 @@ import { PATIENCE_MS } from './process.mjs';
 export const description = parse(await readFile(path.join(projectRoot, 'docs/openapi.yaml'), 'utf8'));
 
 /** Headers of HTTP itself, of caches and of CORS, which the description leaves out. */
-const GENERAL_HEADER = /^(date|server|connection|keep-alive|content-(type|length)|vary|cache-control|x-content-type-options|access-control-.*)$/;
+const GENERAL_HEADER = /^(date|server|connection|keep-alive|content-(type|length)|transfer-encoding|vary|cache-control|x-content-type-options|access-control-.*)$/;
 
 /** Follows a `$ref`. @param {any} value */
 function resolved(value) {
