@@ -21,6 +21,7 @@ inkmesh_library(inkmesh_bench_load
   load/dialect_ws_redis.cpp
   load/dialects.cpp
   load/drawing.cpp
+  load/event_stream.cpp
   load/failover.cpp
   load/fill.cpp
   load/fleet.cpp
@@ -35,6 +36,7 @@ inkmesh_library(inkmesh_bench_load
   load/strokes.cpp
   load/timeline.cpp
   load/usage.cpp
+  ${PROJECT_SOURCE_DIR}/src/server/chunked_body.cpp
 )
 target_link_libraries(inkmesh_bench_load PUBLIC inkmesh_bench_common PRIVATE inkmesh_core)
 

@@ -63,6 +63,7 @@ examples:
   scripts/bench --only mesh --hold                            starts the servers, for profiling by hand
   scripts/bench --short                                       a check in two minutes
   scripts/bench --only mesh --against durable-floor           the headline figures, beside a minimal server with the same promise
+  scripts/bench --only fanout --only idle-readers --streams   event streams beside WebSockets
   scripts/bench --only scale                                  larger clusters, and the speed of the simulator
   scripts/bench --against floor,ws-redis,ws-redis-stream,socketio,nats,jetstream,bun
                                                               all comparisons, more than an hour
@@ -81,6 +82,8 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     parser.add_argument("--rounds", type=int, metavar="N", help="number of rounds [5, short: 3; for goals 3, short: 1]; for recovery, number of faults [30, 30, 30, 5 and 10, short: 6, 6, 6, 1 and 2]")
     parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, for mesh 40, short: 2; for counts 15, short: 5]")
     parser.add_argument("--encrypted", action="store_true", help="measure each build with encrypted links as well")
+    parser.add_argument("--streams", action="store_true", help="measure each build with readers that use event streams as well, in "
+                        + ", ".join(w.name for w in WORKLOADS if w.streams))
     parser.add_argument("--inkmesh", action="append", metavar="[NAME=]PATH", help="the binary; repeat the option to compare builds")
     parser.add_argument("--tools", type=Path, default=ROOT / "build/release",
                         help="folder of bench_load and bench_floor [build/release]")
@@ -124,6 +127,8 @@ def contestants(options: argparse.Namespace) -> list[Servers]:
         chosen.append(Inkmesh(Path(path), name or ("inkmesh" if not chosen else f"inkmesh-{len(chosen) + 1}")))
     if options.encrypted:
         chosen += [Inkmesh(each.binary, f"{each.name}-encrypted", True) for each in list(chosen)]
+    if options.streams:
+        chosen += [Inkmesh(each.binary, f"{each.name}-streams", streams=True) for each in chosen if not each.encrypted]
     for name in options.against:
         if name in Floor.NAMES:
             chosen.append(Floor(options.tools / "bench_floor", name))
@@ -174,7 +179,8 @@ def load_options(servers: Servers, workload: Workload, options: argparse.Namespa
     if workload.documents:
         return [*times, *own]
     acks = ["--acks"] if servers.acks else []
-    return [*times, *acks, "--stores", str(folder), *traffic.options(running), *own]
+    streams = ["--streams"] if getattr(servers, "streams", False) else []
+    return [*times, *acks, "--stores", str(folder), *traffic.options(running), *own, *streams]
 
 
 def check(result: dict[str, Any], running: Any, workload: Workload) -> None:
@@ -263,7 +269,7 @@ def main(arguments: list[str]) -> int:
     with_goals = [g for g in GOALS if {g.name, goals.NAME} & set(options.only or [])]
     rounds = options.rounds or (3 if options.short else 5)
     everyone = contestants(options)
-    builds = [s for s in everyone if isinstance(s, Inkmesh) and not s.encrypted]
+    builds = [s for s in everyone if isinstance(s, Inkmesh) and not s.encrypted and not s.streams]
     if options.hold:
         return hold(everyone[0], chosen[0], options)
     plan = [(r, w, s) for r in range(rounds) for w in chosen
@@ -306,7 +312,7 @@ def main(arguments: list[str]) -> int:
     }
     if counts.NAME in (options.only or []) and not stopped:
         print(f"{counts.NAME}: ", end="", flush=True)
-        results["counts"] = counts.run(options.tools, [s for s in everyone if isinstance(s, (Inkmesh, Floor))],
+        results["counts"] = counts.run(options.tools, [s for s in everyone if isinstance(s, (Inkmesh, Floor)) and not s.streams],
                                        options.out.resolve() / "data" / counts.NAME,
                                        options.seconds or (counts.SHORT_SECONDS if options.short else counts.SECONDS), options.keep)
         print()

@@ -20,6 +20,7 @@ class Servers:
     configurable = False  # supports the settings of workloads
     clusters = True  # can have more than one node
     survives_kills = True  # the other nodes continue when one is killed
+    streams = False  # the readers use event streams, and not WebSockets
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:
         """Starts the nodes with data and logs in the empty `folder`, and returns when they accept clients. Configurable
@@ -91,11 +92,12 @@ class Inkmesh(Servers):
     acks = True
     configurable = True
 
-    def __init__(self, binary: Path, name: str = "inkmesh", encrypted: bool = False) -> None:
+    def __init__(self, binary: Path, name: str = "inkmesh", encrypted: bool = False, streams: bool = False) -> None:
         """`encrypted`: the nodes have keys, so that links and gossip between them are encrypted."""
         self.name = name
         self.binary = binary.resolve()
         self.encrypted = encrypted
+        self.streams = streams
 
     def keygen(self, node: str, folder: Path) -> str:
         """Makes the key of a node. Returns its line for cluster.yaml."""

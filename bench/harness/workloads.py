@@ -43,6 +43,7 @@ class Workload:
     counts_bytes: bool = False  # check the traffic between nodes
     kills: bool = False  # the run kills the first node; "{first_pid}" in `options` is its PID
     smaller: tuple[str, ...] = ()  # further options with --short, for workloads that are large by default
+    streams: bool = False  # its readers can use event streams, so it takes part in --streams
 
     def settle_s(self) -> float:
         """If a warm-up with strokes follows, the pause only has to let subscriptions reach the other nodes."""
@@ -52,6 +53,8 @@ class Workload:
         if self.nodes > 1 and not servers.clusters:
             return False
         if self.kills and not getattr(servers, "survives_kills", True):
+            return False
+        if getattr(servers, "streams", False) and not self.streams:
             return False
         return servers.dialect in self.only if self.only else servers.dialect not in DOCUMENTS
 
@@ -68,11 +71,11 @@ CATCHUP_PLOTS = ("caught_up_per_s", "catchup_p50", "cpu_us_per_delivery")
 
 WORKLOADS = [
     Workload("fanout", "One drawing, 500 readers, 100 strokes/s",
-             ["fanout", "--subscribers", "500", "--rate", "100"]),
+             ["fanout", "--subscribers", "500", "--rate", "100"], streams=True),
     Workload("fanout-closed", "One drawing, 500 readers, as fast as possible: 16 outstanding strokes",
              ["fanout", "--subscribers", "500", "--window", "16"],
              # Without the floor: there the generator is the bottleneck, because the floor sends each frame separately.
-             plots=("cpu_us_per_delivery", "deliveries_per_s", "latency"), short=False, only=("inkmesh",)),
+             plots=("cpu_us_per_delivery", "deliveries_per_s", "latency"), short=False, only=("inkmesh",), streams=True),
     # 40 s hold many checkpoints. The kernel writes unflushed pages after 30 s, so they also hold the writes of servers that never flush.
     Workload("mesh", "300 drawings with 3 people each, one at each of 3 nodes, 5 strokes/s per person",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", series=((NODES, 3), (LOAD, 300)),
@@ -129,7 +132,11 @@ WORKLOADS = [
              ["idle", "--connections", "10000"], headline="bytes_per_connection", plots=IDLE_PLOTS, short=False),
     Workload("idle-open", "5,000 idle connections with open drawings, 3 people each",
              ["idle", "--connections", "5000", "--people", "3"], headline="bytes_per_connection",
-             plots=IDLE_PLOTS, short=False),
+             plots=IDLE_PLOTS, short=False, streams=True),
+    # The memory of so few drawings hardly counts. Within 8 s, the node sends a comment to every event stream.
+    Workload("idle-readers", "5,000 idle connections with open drawings, 500 people each",
+             ["idle", "--connections", "5000", "--people", "500"], headline="bytes_per_connection",
+             plots=IDLE_PLOTS, short=False, seconds=8, streams=True),
     # Longer than the others, so that the write-ahead log is moved into LMDB several times.
     Workload("ingest", "200 authors with 4 outstanding strokes each, no readers",
              ["ingest", "--publishers", "200", "--channels", "200", "--window", "4"], nodes=3,
@@ -142,10 +149,10 @@ WORKLOADS = [
     # The silent readers miss more than their outboxes hold, so they must get it from the log.
     Workload("slow", "One drawing, 450 readers, 200 strokes/s, and 50 clients that do not read until the end",
              ["fanout", "--subscribers", "450", "--silent", "50", "--rate", "200"], headline="latency_p99",
-             plots=SLOW_PLOTS, short=False, seconds=10, settings={"outbox": "512KiB"}),
+             plots=SLOW_PLOTS, short=False, seconds=10, settings={"outbox": "512KiB"}, streams=True),
     Workload("slow-none", "The same without the 50 clients that do not read",
              ["fanout", "--subscribers", "450", "--rate", "200"], headline="latency_p99",
-             plots=SLOW_PLOTS, short=False, seconds=10, settings={"outbox": "512KiB"}),
+             plots=SLOW_PLOTS, short=False, seconds=10, settings={"outbox": "512KiB"}, streams=True),
     Workload("catchup", "Opening a drawing of 20,000 strokes", ["catchup", "--strokes", "20000"],
              headline="caught_up_per_s", plots=CATCHUP_PLOTS, short=False, only=("inkmesh",)),
     # After 7 s all strokes are in LMDB, so they are read from there.

@@ -54,7 +54,13 @@ void Drawing::place_members() {
 
 void Drawing::open_all() {
   for (std::size_t i = 0; i < roles_.size(); ++i) {
-    fleet_.open(roles_[i].member.node, setting_.prefix + "-" + std::to_string(i), roles_[i].member.silent);
+    const Member& member = roles_[i].member;
+    const auto client = setting_.prefix + "-" + std::to_string(i);
+    if (setting_.streams && !member.draws) {
+      fleet_.follow(member.node, client, channel_names_[member.channel], member.silent);
+    } else {
+      fleet_.open(member.node, client, member.silent);
+    }
   }
   const auto give_up = now_ns() + kDrawingsOpenWithin;
   while (fleet_.unfinished() != 0 || unsubscribed_ != 0) {

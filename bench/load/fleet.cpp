@@ -65,6 +65,12 @@ Connection& Fleet::open(std::uint32_t node, std::string client, bool small) {
   return *connections_.back();
 }
 
+Connection& Fleet::follow(std::uint32_t node, std::string client, std::string channel, bool small) {
+  Connection& connection = open(node, std::move(client), small);
+  connection.followed = std::move(channel);
+  return connection;
+}
+
 void Fleet::reopen(Connection& connection, std::uint32_t node) {
   forget(connection);
   connection.node = node % static_cast<std::uint32_t>(addresses_.size());
@@ -106,6 +112,12 @@ void Fleet::finish_connect(Connection& connection) {
   }
   connection.state = Connection::State::upgrading;
   std::string& out = connection.output;
+  if (!connection.followed.empty()) {
+    out.append("GET /channels/").append(connection.followed).append("/events HTTP/1.1\r\nHost: ");
+    out.append(hosts_[connection.node]).append("\r\nAccept: text/event-stream\r\n\r\n");
+    flush(connection);
+    return;
+  }
   out.append("GET ").append(dialect_.path()).append(" HTTP/1.1\r\nHost: ").append(hosts_[connection.node]);
   out.append("\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ");
   out.append(kKey).append("\r\n");
@@ -129,6 +141,7 @@ void Fleet::forget(Connection& connection) {
   connection.silent = false;
   connection.input.clear();
   connection.output.clear();
+  connection.events = {};
 }
 
 void Fleet::watch(Connection& connection) {
@@ -247,6 +260,10 @@ std::size_t Fleet::parse(Connection& connection, char* bytes, std::size_t size, 
     at = read_upgrade(connection, std::string_view(bytes, size));
     if (connection.state == Connection::State::upgrading) return 0;
   }
+  if (!connection.followed.empty()) {
+    read_events(connection, std::string_view(bytes + at, size - at), now);
+    return size;
+  }
   const int fd = connection.fd;
   while (connection.fd == fd && fd >= 0) {
     Frame frame;
@@ -279,12 +296,31 @@ std::size_t Fleet::read_upgrade(Connection& connection, std::string_view bytes) 
     return 0;
   }
   const auto head = bytes.substr(0, end);
-  if (!head.starts_with("HTTP/1.1 101") || head.find(kAccept) == std::string_view::npos) {
+  const bool accepted = connection.followed.empty()
+                            ? head.starts_with("HTTP/1.1 101") && head.find(kAccept) != std::string_view::npos
+                            : begins_event_stream(head);
+  if (!accepted) {
     drop(connection, "the handshake was refused: " + std::string(head.substr(0, head.find('\r'))));
     return bytes.size();
   }
-  greet(connection);
+  if (connection.followed.empty()) {
+    greet(connection);
+  } else {
+    connection.state = Connection::State::ready;
+    --opening_;
+  }
   return end + 4;
+}
+
+void Fleet::read_events(Connection& connection, std::string_view bytes, std::uint64_t now) {
+  connection.events.add(bytes);
+  while (const auto event = connection.events.next()) {
+    if (event->id.empty() && event->data.starts_with(R"({"type":"stroke)")) {
+      throw RunFailed("received strokes in an event without an id");
+    }
+    read_message(connection, event->data, now);
+  }
+  if (connection.events.ended()) drop(connection, "the server ended the event stream");
 }
 
 void Fleet::greet(Connection& connection) {

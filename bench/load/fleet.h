@@ -1,7 +1,7 @@
-// All WebSocket connections of the load generator, on one thread with one epoll.
+// All WebSockets and event streams of the load generator, on one thread with one epoll.
 //
 // Open connections need no allocations: all reads use one large buffer. Only the beginning of an incomplete frame is
-// stored with its connection.
+// stored with its connection. An event stream reuses a buffer of its own.
 #pragma once
 
 #include <netinet/in.h>
@@ -16,6 +16,7 @@
 
 #include "common/websocket.h"
 #include "load/dialect.h"
+#include "load/event_stream.h"
 #include "load/marker.h"
 
 namespace inkmesh::bench {
@@ -42,13 +43,15 @@ struct Connection {
   std::string input;          ///< the beginning of an incomplete frame
   std::string output;         ///< unsent data
   bool small = false;         ///< has a small receive buffer (Fleet::open)
+  std::string followed;       ///< the channel of an event stream (Fleet::follow); empty for a WebSocket
+  EventStream events;
 };
 
 /// The events of the connections. Each workload implements them.
 class Listener {
  public:
   virtual ~Listener() = default;
-  /// The connection is open, and requests may be sent.
+  /// A WebSocket is open, and requests may be sent.
   virtual void ready(Connection& connection) = 0;
   virtual void subscribed(Connection& connection, std::uint64_t now) = 0;
   virtual void acked(Connection& connection, std::uint64_t now) = 0;
@@ -73,6 +76,8 @@ class Fleet {
   /// Opens a connection to a node. It waits while too many others are opening.
   /// `small`: use the smallest receive buffer, so that the server soon notices that the client does not read.
   Connection& open(std::uint32_t node, std::string client, bool small = false);
+  /// Like open() and subscribe(), but with an event stream of inkmesh, which cannot send. `channel` is not escaped.
+  Connection& follow(std::uint32_t node, std::string client, std::string channel, bool small = false);
   /// Closes a connection, in any state, and opens it again at the given node.
   void reopen(Connection& connection, std::uint32_t node);
   void close(Connection& connection);
@@ -126,6 +131,7 @@ class Fleet {
   void readable(Connection& connection);
   std::size_t parse(Connection& connection, char* bytes, std::size_t size, std::uint64_t now);
   std::size_t read_upgrade(Connection& connection, std::string_view bytes);
+  void read_events(Connection& connection, std::string_view bytes, std::uint64_t now);
   void greet(Connection& connection);
   void become_ready(Connection& connection);
   void read_message(Connection& connection, std::string_view message, std::uint64_t now);

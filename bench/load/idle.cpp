@@ -18,7 +18,12 @@ void Idle::open(std::uint32_t count) {
     const auto number = static_cast<std::uint32_t>(fleet_.size());
     subscribed_.push_back(wanted_.people == 0);
     if (wanted_.people != 0) ++unsubscribed_;
-    fleet_.open(number % nodes, setting_.prefix + "-" + std::to_string(number));
+    const auto client = setting_.prefix + "-" + std::to_string(number);
+    if (setting_.streams) {
+      fleet_.follow(number % nodes, client, drawing_of(number));
+    } else {
+      fleet_.open(number % nodes, client);
+    }
   }
   const auto give_up = now_ns() + kIdleOpenWithin;
   while (fleet_.unfinished() != 0 || unsubscribed_ != 0) {
@@ -29,6 +34,10 @@ void Idle::open(std::uint32_t count) {
   }
 }
 
+std::string Idle::drawing_of(std::uint32_t connection) const {
+  return setting_.prefix + "-drawing-" + std::to_string(connection / wanted_.people);
+}
+
 void Idle::run_for(double seconds) {
   const auto end = now_ns() + nanoseconds(seconds);
   for (auto now = now_ns(); now < end; now = now_ns())
@@ -37,7 +46,7 @@ void Idle::run_for(double seconds) {
 
 void Idle::ready(Connection& connection) {
   if (wanted_.people == 0) return;
-  fleet_.subscribe(connection, setting_.prefix + "-drawing-" + std::to_string(connection.index / wanted_.people));
+  fleet_.subscribe(connection, drawing_of(connection.index));
 }
 
 void Idle::subscribed(Connection& connection, std::uint64_t) {
@@ -51,6 +60,7 @@ void Idle::delivered(Connection&, const Mark&, std::uint64_t) {
 }
 
 Result Idle::run() {
+  if (setting_.streams && wanted_.people == 0) throw RunFailed("--streams needs --people: a stream follows a drawing");
   open(wanted_.first);
   run_for(setting_.settle_s);
   const Moment before = sample_moment(setting_.processes);

@@ -26,6 +26,7 @@ class Idle final : public Listener {
 
  private:
   void open(std::uint32_t count);
+  std::string drawing_of(std::uint32_t connection) const;
   void run_for(double seconds);
 
   const Setting& setting_;

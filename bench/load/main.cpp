@@ -114,6 +114,10 @@ class Program {
     return app_.add_subcommand(name, about);
   }
 
+  void streams_option(CLI::App& sub) {
+    sub.add_flag("--streams", setting_.streams, "The readers use inkmesh's event streams, and not WebSockets");
+  }
+
   void fanout_options() {
     auto* sub = workload("fanout", "One drawing with many subscribers",
                          [this] { return Drawing(setting_, fanout(fanout_)).run(); });
@@ -127,6 +131,7 @@ class Program {
     sub->add_option("--subscribe-at", fanout_.subscribe_at, "The subscribers' node")->capture_default_str();
     sub->add_option("--silent", fanout_.silent, "Additional subscribers that do not read until the window has ended")
         ->capture_default_str();
+    streams_option(*sub);
   }
 
   void mesh_options() {
@@ -154,6 +159,7 @@ class Program {
     sub->add_option("--connections", idle_.connections)->capture_default_str();
     sub->add_option("--first", idle_.first, "Connections opened before the first sample")->capture_default_str();
     sub->add_option("--people", idle_.people, "People in each drawing; 0: no drawing is open")->capture_default_str();
+    streams_option(*sub);
   }
 
   void ingest_options() {

@@ -29,6 +29,7 @@ struct Setting {
   double measured_s = 5;  ///< length of the measured window
   double straggle_s = 5;  ///< time limit for the last deliveries
   bool need_acks = false;
+  bool streams = false;          ///< readers use event streams, and not WebSockets
   std::string prefix = "bench";  ///< of channel and client names; each run on the same servers needs a new one
 };
 
