@@ -1,7 +1,8 @@
 import { Alarm } from './clock.js';
+import { SUBPROTOCOL, discard } from './fallback.js';
+import { CLOSE_PROXY_REFUSES, CLOSE_UNAUTHORIZED } from './http_socket.js';
 import { SENT_AWAY_MS } from './node_list.js';
 
-const SUBPROTOCOL = 'inkmesh.v1';
 const TOKEN_MS = 30_000; // time limit for the application's function
 const FIRST_WELCOME_MS = 3_000; // from opening a socket to the node's first `welcome`
 const WELCOME_MS = 700; // ... later. Both are doubled after each round in which no node answered
@@ -17,7 +18,6 @@ const GOOD_MS = 1_000; // a connection that lasted this long resets the count of
 const LATER_MS = 5_000; // the shortest wait if there is no token, or after `CLOSE_TRY_LATER`
 const NEW_TOKEN_MS = 2_000; // after a refusal. A revocation covers all tokens of its second, also new ones
 const REFUSED_MS = 10 * 60_000; // the shortest wait in the phase `refused`
-const CLOSE_UNAUTHORIZED = 4401;
 const CLOSE_TRY_LATER = 1013; // from a node that got too many requests, or from a load balancer
 
 /**
@@ -51,6 +51,7 @@ export class Connection {
   #pingedAt = 0;
   #isSlow = false; // no answer came in time since the last silent connection
   #connectedAt = -1;
+  #hadToken = true; // at the last `welcome`. Before the first one, it may have
 
   /** @param {import('./inkmesh_client.js').InkmeshClient} inkmesh */
   constructor(inkmesh) {
@@ -63,6 +64,7 @@ export class Connection {
   /** Connects now, with a new socket, also after a refusal. */
   connect() {
     this.#wasRefused = false;
+    this.#inkmesh._fallback.restart();
     this.#end('connecting');
     this.#open();
   }
@@ -73,6 +75,7 @@ export class Connection {
 
   /** The network or the page is back: connects at once if it was waiting, and checks a connection. */
   hurry() {
+    this.#inkmesh._fallback.hurry();
     if (this.phase === 'waiting') this.#open();
     else if (this.phase === 'connected' && !this.#pings) this.#ping();
   }
@@ -99,6 +102,34 @@ export class Connection {
     return true;
   }
 
+  /**
+   * Continues on a socket that a node has welcomed. If there is a connection, the phase stays `connected`.
+   *
+   * @param {import('./node_list.js').NodeEntry} entry
+   * @param {any} socket
+   * @param {Record<string, any>} welcome
+   */
+  adopt(entry, socket, welcome) {
+    this.#drop();
+    this.failures = 0;
+    this.#entry = entry;
+    this.url = entry.url;
+    this.#listen(socket);
+    this.#received(welcome);
+  }
+
+  /**
+   * Whether a close code means that the client has no access. A proxy's refusal counts only if the proxy may be the source of the token.
+   * Other proxies refuse HTTP requests although they let handshakes through.
+   *
+   * @param {number | undefined} code
+   */
+  isRefusal(code) {
+    return (
+      code === CLOSE_UNAUTHORIZED || (code === CLOSE_PROXY_REFUSES && this.#hadToken && !this.#inkmesh._token._given)
+    );
+  }
+
   // ---- an attempt ---------------------------------------------------------------------------------------------------
 
   async #open() {
@@ -110,19 +141,25 @@ export class Connection {
     if (!hello) return this.#lost(LATER_MS);
     [this.#entry] = this.#inkmesh._nodes.ranked;
     this.url = this.#entry.url;
+    const { _fallback: fallback, _WebSocket: WebSocket } = this.#inkmesh;
     let socket;
     try {
-      socket = this.#socket = new this.#inkmesh._WebSocket(this.url, [SUBPROTOCOL]);
+      socket = new (fallback.isOn ? fallback.Socket : WebSocket)(this.url, [SUBPROTOCOL]);
     } catch {
       return this.#lost(); // this address is wrong, or not allowed on a page with https:. Another one may work
     }
     const ms = this.#connectedAt < 0 ? FIRST_WELCOME_MS : WELCOME_MS;
     this.#next.set(Math.min(ms * 2 ** this.#rounds, WELCOME_MS_MAX));
     socket.onopen = () => socket.send(JSON.stringify(hello));
+    this.#listen(socket);
+  }
+
+  #listen(socket) {
+    this.#socket = socket;
     socket.onmessage = ({ data }) => this.#received(JSON.parse(data));
     socket.onerror = () => {};
     socket.onclose = ({ code, reason }) => {
-      if (code === CLOSE_UNAUTHORIZED) this.#refused(reason);
+      if (this.isRefusal(code)) this.refuse(reason, this.#inkmesh._fallback.isOn);
       else this.#lost(code === CLOSE_TRY_LATER ? LATER_MS : 0);
     };
   }
@@ -141,7 +178,7 @@ export class Connection {
     if (isPong) this.#isSlow &&= this.#inkmesh._clock.now() >= this.#pingedAt + PONG_MS;
     else if (type === 'welcome') this.#welcomed(message);
     else if (type === 'goaway') this.#lost(0, SENT_AWAY_MS);
-    else if (code === 'unauthorized' && !id) this.#refused(message.message);
+    else if (code === 'unauthorized' && !id) this.refuse(message.message);
     else this.#inkmesh._received(message);
   }
 
@@ -150,11 +187,16 @@ export class Connection {
     this.#connectedAt = this.#inkmesh._clock.now();
     this.welcome = welcome;
     this.#entry.id = welcome.node;
-    this.#setPhase('connected');
+    this.#hadToken = welcome.token_expires_in_s !== undefined;
+    this.phase = 'connected';
+    this.#inkmesh._fallback.restart();
+    this.#inkmesh._phaseChanged();
   }
 
   /** Ends the connection or the attempt, and schedules the next attempt. */
   #lost(leastMs = 0, awayMs = 0) {
+    const hasNoAnswer = this.phase === 'connecting' && this.#entry && !leastMs && !awayMs;
+    if (hasNoAnswer) this.#inkmesh._fallback.check(this.#entry);
     if (this.#entry)
       this.#inkmesh._nodes.failed(this.#entry, this.#inkmesh._clock.now() + awayMs, this.phase === 'connecting');
     if (this.#wasGood) this.#wasRefused = false;
@@ -167,15 +209,18 @@ export class Connection {
   /**
    * One new token is tried. If that is refused too, the next attempt is far away. A client that was welcomed without a token of its own
    * may have had one from a proxy, which adds a new one to the next handshake.
+   *
+   * @param {string} reason
+   * @param {boolean} [isOverHttp]
    */
-  #refused(reason) {
+  refuse(reason, isOverHttp) {
     this.reason = reason;
     const { _token: token, _clock: clock } = this.#inkmesh;
     const isFromProxy = this.welcome && !token._given;
     const isLast = !(token.refused() || isFromProxy) || (this.#wasRefused && !this.#wasGood);
     const hasExpired = isFromProxy && clock.now() > this.#connectedAt + 1_000 * this.welcome.token_expires_in_s;
     this.#wasRefused = true;
-    if (isLast) this.#end('refused', REFUSED_MS * (1 + clock.random()));
+    if (isLast) this.#end('refused', REFUSED_MS * (1 + clock.random()), isOverHttp && !token._given);
     else this.#end('waiting', hasExpired ? QUICK_MS * clock.random() : NEW_TOKEN_MS);
   }
 
@@ -183,21 +228,21 @@ export class Connection {
     return this.phase === 'connected' && this.#inkmesh._clock.now() >= this.#connectedAt + GOOD_MS;
   }
 
-  #end(phase, nextMs) {
+  #end(phase, nextMs, isByProxy) {
+    this.#drop(phase === 'stopped');
+    if (nextMs !== undefined) this.#next.set(nextMs);
+    if (phase === 'stopped' || phase === 'refused') this.#inkmesh._fallback.stop(isByProxy);
+    this.#setPhase(phase);
+  }
+
+  #drop(isGentle) {
     const socket = this.#socket;
     this.#socket = this.welcome = undefined;
     this.#watch.clear();
     this.#next.clear();
-    if (nextMs !== undefined) this.#next.set(nextMs);
     this.#silenceMs = SILENCE_MS;
     this.#pings = 0;
-    if (socket?.close) {
-      socket.onopen = socket.onmessage = socket.onclose = null;
-      // Node's `ws` waits long for the other side's close frame.
-      if (phase !== 'stopped') socket.terminate?.();
-      socket.close();
-    }
-    this.#setPhase(phase);
+    discard(socket, isGentle);
   }
 
   // ---- detecting a dead connection ----------------------------------------------------------------------------------

@@ -2,6 +2,8 @@ import { Alarm, systemClock } from './clock.js';
 import { Connection } from './connection.js';
 import { Emitter } from './emitter.js';
 import { InkmeshError, checkChannel, checkName, checkSize, isTemporary } from './errors.js';
+import { Fallback } from './fallback.js';
+import { socketOverHttp } from './http_socket.js';
 import { randomClient } from './identity.js';
 import { NodeList, httpUrl, webSocketUrl } from './node_list.js';
 import { DATA_BYTES_MAX, Outbox, SLOWEST } from './outbox.js';
@@ -78,6 +80,8 @@ export class InkmeshClient extends Emitter {
    *     token is needed, and again before it expires.
    * @param {new (url: string, protocols?: string[]) => any} [options.WebSocket]
    * @param {typeof globalThis.fetch} [options.fetch]
+   * @param {boolean} [options.fallback] Whether to use HTTP while WebSockets are blocked. By default it is on, unless `WebSocket` is a
+   *     subclass or a wrapper, which HTTP would bypass.
    * @param {import('./storage.js').Storage} [options.storage] Keeps waiting publishes over a reload of the page.
    * @param {number} [options.dataBytesMax] The largest `data` as JSON, for a layer that makes it larger.
    * @param {import('./clock.js').Clock} [options.clock]
@@ -92,6 +96,7 @@ export class InkmeshClient extends Emitter {
     token,
     WebSocket = globalThis.WebSocket,
     fetch = globalThis.fetch,
+    fallback,
     storage,
     dataBytesMax = DATA_BYTES_MAX,
     clock = systemClock,
@@ -121,6 +126,8 @@ export class InkmeshClient extends Emitter {
     /** @internal */
     this._connection = new Connection(this);
     /** @internal */
+    this._fallback = new Fallback(this, fallback !== false && socketOverHttp(WebSocket, { fetch, clock }, fallback));
+    /** @internal */
     this._token = new TokenSource(token, this);
     /** @internal */
     this._outbox = new Outbox(this);
@@ -139,10 +146,10 @@ export class InkmeshClient extends Emitter {
    * `waiting`: the number of publishes without an acknowledgement, with those of a closed tab that open() sends. `unkept`: how many of them are not in the storage either, so that
    * they would be lost if the page ended now. `trouble`: the error code for which a node delayed a
    * publish; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
-   * `refused`, why access was refused.
+   * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
    *
    * @returns {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number,
-   *     unkept: number, trouble?: string, reason?: string}}
+   *     unkept: number, trouble?: string, reason?: string, transport: 'websocket' | 'http'}}
    */
   get state() {
     const { phase, welcome, url, failures, reason } = this._connection;
@@ -156,6 +163,7 @@ export class InkmeshClient extends Emitter {
       unkept,
       trouble,
       reason: phase === 'refused' ? reason : this.#reason,
+      transport: this._fallback.isOn ? 'http' : 'websocket',
     };
   }
 
@@ -240,14 +248,14 @@ export class InkmeshClient extends Emitter {
    * @param {unknown} data Any JSON value, at most 64 KiB.
    * @param {string} [key] While signals wait, the latest one with this key replaces the others. For what is soon out of
    *     date, such as the position of a pointer. 1 to 64 of A-Z a-z 0-9 _ . : -
-   * @returns {boolean} False if there is no connection.
+   * @returns {boolean} False if there is no connection, or only one over HTTP.
    * @throws {InkmeshError} `too_large`, `bad_message`, `bad_channel`
    */
   signal(channel, data, key) {
     checkChannel(channel);
     if (key !== undefined) checkName(key, 64);
     checkSize('data', data, this.dataBytesMax);
-    return this._connection.send({ type: 'signal', channel, key, data });
+    return !this._fallback.isOn && this._connection.send({ type: 'signal', channel, key, data });
   }
 
   /**
@@ -275,6 +283,7 @@ export class InkmeshClient extends Emitter {
    */
   setToken(token) {
     this._token.replace(token);
+    this._fallback.restart();
     if (this._connection.phase === 'connected') this._token.renew(() => this._connection.connect());
     else this.connect();
   }
@@ -435,17 +444,17 @@ export class InkmeshClient extends Emitter {
     return { type: 'hello', client: this._name, ...this.#look, token };
   }
 
-  /** @internal The phase of the connection changed. */
+  /** @internal The phase of the connection changed, or it continues on another socket. */
   _phaseChanged() {
     const { phase, welcome, reason } = this._connection;
     const isConnected = phase === 'connected';
     const isTrying = phase === 'connecting' || phase === 'waiting';
+    this.#answered.clear();
     if (isConnected) {
       this.client = welcome.client;
       this._token.accepted(welcome.token_expires_in_s);
       this._outbox.connected();
     } else {
-      this.#answered.clear();
       this._token.stop();
       this._outbox.disconnected(phase === 'stopped');
     }

@@ -52,6 +52,8 @@ export class Frame {
   #placeholder;
   #isSignedOut = false;
   #isRecovering = false;
+  #isBlocked = false;
+  #isText;
   #events = new Emitter();
   /** @type {[import('./mark.js').PageState, Error | undefined]} */
   #shown;
@@ -69,6 +71,7 @@ export class Frame {
     const { kind, name, token, stay } = place;
     const { claims } = credential;
     this.#texts = texts;
+    this.#isText = kind === 'text';
     this.credential = credential;
     this.look = ownLook(claims);
     this.visit = new Visit(place);
@@ -159,6 +162,10 @@ export class Frame {
     if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
       void this.links.learn();
     const mark = describe(state, this.#texts, error, this.#isSlow);
+    if (this.#isBlocked && this.#isText && connection === 'offline' && !state.overdue)
+      mark.advice = mark.detail = this.#texts.needsWebSockets;
+    if (this.#isBlocked && !this.#isText && isLive && !(mark.advice ?? mark.detail))
+      mark.advice = mark.detail = this.#texts.overHttp;
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
       mark.advice = mark.detail = this.#texts.storageFailed;
     this.header.showState(mark, { isShut, isLive, readOnly });
@@ -167,6 +174,12 @@ export class Frame {
     else if (isLive) this.visit.opened(!readOnly);
     this.#showGate(state);
     if (connection === 'refused' && before !== 'refused') void this.#recover();
+  }
+
+  /** @param {boolean} isBlocked HTTP works, but WebSockets do not. */
+  showBlocked(isBlocked) {
+    this.#isBlocked = isBlocked;
+    this.showState(...this.#shown);
   }
 
   /** @param {import('./mark.js').PageState} state */
@@ -253,9 +266,12 @@ export class Frame {
     client.on('refused', showTitle);
     showTitle();
 
+    const isOverHttp = () => client.state.transport === 'http';
     const showPeople = () => {
+      if (isOverHttp() !== this.#isBlocked) this.showBlocked(isOverHttp());
+      if (isOverHttp()) return this.people.showUnknown(this.#texts.overHttp);
       const present = subscription.present.map((person) => ({ ...person, isSelf: person.client === client.client }));
-      this.people.show(present, subscription.total);
+      return this.people.show(present, subscription.total);
     };
     subscription.on('presence', showPeople);
     showPeople();

@@ -76,6 +76,13 @@ export class PeoplePanel {
     for (const button of buttons()) if (button.value === focused) button.focus();
   }
 
+  /** Others may be present, but the page cannot know. @param {string} why */
+  showUnknown(why) {
+    this.button.replaceChildren(Object.assign(avatarWith('?'), { title: why }));
+    for (const part of [this.button, this.panel]) part.setAttribute('aria-label', why);
+    this.#list.replaceChildren(element('li', {}, why));
+  }
+
   /** @param {Person} person */
   #nameOf({ name }) {
     return typeof name === 'string' && name.trim() ? name.slice(0, 100) : this.#texts.someone;

@@ -53,7 +53,7 @@ export function encrypted(key, { unread = () => {}, crypto = globalThis.crypto }
     const reading = new Reading((now) => listeners.forEach((listener) => listener(now)));
     const strokes = new Strokes(sealer, reading);
     return {
-      WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading),
+      WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading, fetch),
       fetch: encryptedFetch(fetch, strokes, sealer, crypto),
       storage: new EncryptedStorage(storage, strokes, sealer, reading),
       dataBytesMax: DATA_BYTES_MAX,

@@ -22,9 +22,10 @@ const SEALED_NAME = '\u{1f512}'; // begins an encrypted name: names of tokens ar
  * @param {import('./strokes.js').Strokes} strokes
  * @param {import('./sealer.js').Sealer} sealer
  * @param {import('./reading.js').Reading} reading
+ * @param {typeof globalThis.fetch} [fetch] One that does not encrypt.
  * @returns {WebSocketClass}
  */
-export function encryptedSocket(WebSocket, strokes, sealer, reading) {
+export function encryptedSocket(WebSocket, strokes, sealer, reading, fetch) {
   /** A message as the node gets it. */
   const sealed = (text) => {
     const message = JSON.parse(text);
@@ -79,6 +80,12 @@ export function encryptedSocket(WebSocket, strokes, sealer, reading) {
   };
 
   class EncryptedSocket {
+    /** For the client, while WebSockets are blocked: the same encryption around a socket that speaks HTTP. */
+    static overHttp(socketOverHttp) {
+      const Socket = socketOverHttp(WebSocket, fetch);
+      return Socket && encryptedSocket(Socket, strokes, sealer, reading);
+    }
+
     onopen;
     onmessage;
     onclose;

@@ -39,7 +39,8 @@ export class People {
   }
 
   #showPointers() {
-    const places = this.#live.pointers;
+    // Over HTTP, only some signals arrive, and no names.
+    const places = this.#drawing.client.state.transport === 'http' ? new Map() : this.#live.pointers;
     const present = new Map(this.#drawing.subscription.present.map((person) => [person.client, person]));
     for (const [client, pointer] of this.#pointers) {
       if (places.has(client)) continue;

@@ -45,6 +45,7 @@ export class Connection extends EventEmitter {
       client: role === 'server' ? `socketio:${this.id}.2` : `emitter:${this.id}`,
       // Only the ticks keep the process alive.
       clock: { ...systemClock, setTimeout: (run, ms) => setTimeout(run, ms).unref() },
+      fallback: false, // servers talk through signals and presence
       fetch: (url, options) => this.fetch(url, options),
       WebSocket: class extends WebSocket {
         /** @param {string} url @param {string[]} [protocols] */

@@ -16,6 +16,7 @@ import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { lastView, setLastView } from '../common/views.js';
+import { watchBlocked } from './blocked.js';
 import { download, fileOf } from './download.js';
 import { showNodes } from './nodes.js';
 import { Route } from './route.js';
@@ -58,6 +59,7 @@ const [copy, before] = await Promise.all([
 const { token } = credential;
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
 route.follow(provider);
+watchBlocked(provider, (isBlocked) => frame.showBlocked(isBlocked));
 frame.on('reconnect', () => provider.connect());
 frame.on('disconnect', () => provider.disconnect());
 

@@ -345,7 +345,7 @@ var InOrder = class {
 // encrypted/socket.js
 var NAME_BYTES_MAX = 44;
 var SEALED_NAME = "🔒";
-function encryptedSocket(WebSocket, strokes, sealer, reading) {
+function encryptedSocket(WebSocket, strokes, sealer, reading, fetch) {
   const sealed = (text) => {
     const message = JSON.parse(text);
     const { type, op, data, name } = message;
@@ -393,6 +393,11 @@ function encryptedSocket(WebSocket, strokes, sealer, reading) {
     return JSON.stringify({ ...message, ...Object.fromEntries(lists.map((list, i) => [list, people[i]])) });
   };
   class EncryptedSocket {
+    /** For the client, while WebSockets are blocked: the same encryption around a socket that speaks HTTP. */
+    static overHttp(socketOverHttp) {
+      const Socket = socketOverHttp(WebSocket, fetch);
+      return Socket && encryptedSocket(Socket, strokes, sealer, reading);
+    }
     onopen;
     onmessage;
     onclose;
@@ -652,7 +657,7 @@ function encrypted(key, { unread = () => {
     const reading = new Reading((now) => listeners.forEach((listener) => listener(now)));
     const strokes = new Strokes(sealer, reading);
     return {
-      WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading),
+      WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading, fetch),
       fetch: encryptedFetch(fetch, strokes, sealer, crypto),
       storage: new EncryptedStorage(storage, strokes, sealer, reading),
       dataBytesMax: DATA_BYTES_MAX

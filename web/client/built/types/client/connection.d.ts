@@ -31,6 +31,29 @@ export class Connection {
     busy(): void;
     /** @returns {boolean} False if there is no connection; the message is not sent then. */
     send(message: any): boolean;
+    /**
+     * Continues on a socket that a node has welcomed. If there is a connection, the phase stays `connected`.
+     *
+     * @param {import('./node_list.js').NodeEntry} entry
+     * @param {any} socket
+     * @param {Record<string, any>} welcome
+     */
+    adopt(entry: import("./node_list.js").NodeEntry, socket: any, welcome: Record<string, any>): void;
+    /**
+     * Whether a close code means that the client has no access. A proxy's refusal counts only if the proxy may be the source of the token.
+     * Other proxies refuse HTTP requests although they let handshakes through.
+     *
+     * @param {number | undefined} code
+     */
+    isRefusal(code: number | undefined): boolean;
+    /**
+     * One new token is tried. If that is refused too, the next attempt is far away. A client that was welcomed without a token of its own
+     * may have had one from a proxy, which adds a new one to the next handshake.
+     *
+     * @param {string} reason
+     * @param {boolean} [isOverHttp]
+     */
+    refuse(reason: string, isOverHttp?: boolean): void;
     #private;
 }
 /**

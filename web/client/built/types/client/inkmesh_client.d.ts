@@ -46,11 +46,13 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      *     token is needed, and again before it expires.
      * @param {new (url: string, protocols?: string[]) => any} [options.WebSocket]
      * @param {typeof globalThis.fetch} [options.fetch]
+     * @param {boolean} [options.fallback] Whether to use HTTP while WebSockets are blocked. By default it is on, unless `WebSocket` is a
+     *     subclass or a wrapper, which HTTP would bypass.
      * @param {import('./storage.js').Storage} [options.storage] Keeps waiting publishes over a reload of the page.
      * @param {number} [options.dataBytesMax] The largest `data` as JSON, for a layer that makes it larger.
      * @param {import('./clock.js').Clock} [options.clock]
      */
-    constructor({ urls, discover, stay, client, name, color, token, WebSocket, fetch, storage, dataBytesMax, clock, }: {
+    constructor({ urls, discover, stay, client, name, color, token, WebSocket, fetch, fallback, storage, dataBytesMax, clock, }: {
         discover?: string;
         urls?: string[];
         stay?: boolean;
@@ -60,6 +62,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         token?: string | (() => string | undefined | Promise<string | undefined>);
         WebSocket?: new (url: string, protocols?: string[]) => any;
         fetch?: typeof globalThis.fetch;
+        fallback?: boolean;
         storage?: import("./storage.js").Storage;
         dataBytesMax?: number;
         clock?: import("./clock.js").Clock;
@@ -83,6 +86,8 @@ export class InkmeshClient extends Emitter<ClientEvents> {
     /** @internal */
     _connection: Connection;
     /** @internal */
+    _fallback: Fallback;
+    /** @internal */
     _token: TokenSource;
     /** @internal */
     _outbox: Outbox;
@@ -92,10 +97,10 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      * `waiting`: the number of publishes without an acknowledgement, with those of a closed tab that open() sends. `unkept`: how many of them are not in the storage either, so that
      * they would be lost if the page ended now. `trouble`: the error code for which a node delayed a
      * publish; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
-     * `refused`, why access was refused.
+     * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
      *
      * @returns {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number,
-     *     unkept: number, trouble?: string, reason?: string}}
+     *     unkept: number, trouble?: string, reason?: string, transport: 'websocket' | 'http'}}
      */
     get state(): {
         phase: import("./connection.js").Phase;
@@ -106,6 +111,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         unkept: number;
         trouble?: string;
         reason?: string;
+        transport: "websocket" | "http";
     };
     /** Publishes without an acknowledgement, in the order in which they are sent. */
     get waiting(): import("./outbox.js").Entry[];
@@ -180,7 +186,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      * @param {unknown} data Any JSON value, at most 64 KiB.
      * @param {string} [key] While signals wait, the latest one with this key replaces the others. For what is soon out of
      *     date, such as the position of a pointer. 1 to 64 of A-Z a-z 0-9 _ . : -
-     * @returns {boolean} False if there is no connection.
+     * @returns {boolean} False if there is no connection, or only one over HTTP.
      * @throws {InkmeshError} `too_large`, `bad_message`, `bad_channel`
      */
     signal(channel: string, data: unknown, key?: string): boolean;
@@ -255,7 +261,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         type: string;
         client: string;
     }>;
-    /** @internal The phase of the connection changed. */
+    /** @internal The phase of the connection changed, or it continues on another socket. */
     _phaseChanged(): void;
     /** @internal A new token may allow more than the last one. */
     _askRefused(): void;
@@ -297,6 +303,7 @@ export type ClientEvents = {
 import { Emitter } from './emitter.js';
 import { NodeList } from './node_list.js';
 import { Connection } from './connection.js';
+import { Fallback } from './fallback.js';
 import { TokenSource } from './token.js';
 import { Outbox } from './outbox.js';
 import { Subscription } from './subscription.js';

@@ -1,0 +1,35 @@
+// Finds out whether a network blocks the WebSockets that a text needs. Browsers do not tell why a handshake fails.
+import { httpUrl } from '../client/node_list.js';
+
+const CHECK_MS = 2_500;
+/** In a row. They span more than the provider's longest pause, so it has tried a node that was ready. */
+const ANSWERS = 3;
+
+/**
+ * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
+ * @param {(isBlocked: boolean) => void} report Is called with true when nodes answer over HTTP but not to the provider, and with false
+ *     when that ends.
+ */
+export function watchBlocked(provider, report) {
+  const socket = provider.configuration.websocketProvider;
+  let isHeard = false;
+  let answers = 0;
+  const note = (/** @type {boolean} */ isReady) => {
+    const wasBlocked = answers >= ANSWERS;
+    answers = isReady && !isHeard ? answers + 1 : 0;
+    if (wasBlocked !== answers >= ANSWERS) report(!wasBlocked);
+  };
+  provider.on('message', () => {
+    isHeard = true;
+    note(false);
+  });
+  provider.on('close', () => (isHeard = false));
+  setInterval(() => {
+    if (isHeard || !socket.shouldConnect) return;
+    const address = httpUrl(socket.configuration.url.replace(/\/yjs$/, '/ws'), 'readyz');
+    fetch(address, { cache: 'no-store', signal: AbortSignal.timeout(CHECK_MS) }).then(
+      ({ ok }) => note(ok),
+      () => note(false),
+    );
+  }, CHECK_MS);
+}
