@@ -423,7 +423,9 @@ TEST_F(Http, OnlyAClientThatWaitsGets100Continue) {
   EXPECT_EQ(old.read_some(kGlance), "");
   old.send_raw("abc");
   EXPECT_EQ(old.read_head().substr(9, 3), "200");
-  EXPECT_EQ(answer_to(head("1.1", "something") + "abc").substr(9, 3), "200");
+  RawClient other = client();
+  other.send_raw(head("1.1", "something") + "abc");
+  EXPECT_EQ(other.read_head().substr(9, 3), "200");
 }
 
 TEST_F(Http, PagesBehindAProxyAreOwnPages) {
