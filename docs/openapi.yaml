@@ -183,11 +183,11 @@ paths:
           schema: {type: string}
         - name: once
           in: query
-          description: With 1, this is a long poll, for proxies that hold responses back. It ends when it has news, or after 8 s.
+          description: With 1, this is a long poll, for proxies that hold responses back. It ends when it has strokes, or after 8 s.
           schema: {type: integer, enum: [0, 1], default: 0}
         - name: wait
           in: query
-          description: How many seconds a long poll waits for news.
+          description: How many seconds a long poll waits for strokes.
           schema: {type: integer, minimum: 0, maximum: 8, default: 8}
         - name: token
           in: query

@@ -76,7 +76,7 @@ class EffectVisitor {
   }
 
   void operator()(SendGoAway& away) {
-    add_answer(away.conn, EventKind::last, nullptr,
+    add_answer(away.conn, EventKind::end, nullptr,
                [](std::string& out) { out += wire::encode_goaway(kSentAwayRetryMs); });
     sent_away_.push_back(std::move(away));
   }
@@ -145,7 +145,7 @@ class EffectVisitor {
 
   /// A stream asks for nothing but its subscription. So any answer besides `subscribed` and `live` ends it.
   template <typename Answer>
-  Outgoing& answer(const Answer& answer, EventKind event = EventKind::last, const Cursor* id = nullptr) {
+  Outgoing& answer(const Answer& answer, EventKind event = EventKind::end, const Cursor* id = nullptr) {
     return add_answer(answer.conn, event, id, [&](std::string& out) { wire::append(out, answer); });
   }
 

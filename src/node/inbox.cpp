@@ -32,7 +32,7 @@ server::ServerSink Inbox::sink(Woken woken) {
     return try_put(request.take(), bytes, woken);
   };
   sink.http = [this, woken](server::HttpRequest&& request) {
-    const std::size_t bytes = sizeof(Mail) + request.target.size() + request.body.size();
+    const std::size_t bytes = sizeof(Mail) + request.target.size() + request.last_event_id.size() + request.body.size();
     return try_put(std::move(request), bytes, woken);
   };
   return sink;

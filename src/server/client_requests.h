@@ -21,8 +21,9 @@ struct FollowEvents {
   ConnId conn = 0;
   Channel channel;
   StartAt start;
-  access::Access access;                           ///< of the request
-  std::optional<std::uint32_t> poll_wait_ms = {};  ///< it is a long poll, which waits for news so long; see long_poll.h
+  access::Access access;  ///< of the request
+  std::optional<std::uint32_t> poll_wait_ms =
+      {};  ///< it is a long poll, which waits for strokes so long; see long_poll.h
 };
 
 /// The rate of a WebSocket that a request counts for. HTTP requests have no rate: a connection has one at a time.

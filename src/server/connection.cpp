@@ -644,8 +644,8 @@ void Connection::refresh_access(MonotonicMs now_ms) {
 
 void Connection::check_open(MonotonicMs now_ms) {
   // A proxy that holds a poll back would discard it if it were cut off.
-  const bool has_close_deadline = closing_since_ms_ != 0 && (events_ == nullptr || !events_->poll);
-  if (has_close_deadline && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
+  const bool is_poll = events_ != nullptr && events_->poll;
+  if (closing_since_ms_ != 0 && !is_poll && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
   if (planned_close_ != nullptr && now_ms >= planned_close_->due_ms)
     close(planned_close_->code, planned_close_->reason);
   refresh_access(now_ms);
@@ -658,7 +658,7 @@ void Connection::check_open(MonotonicMs now_ms) {
   if (phase_ != Phase::open) return;
   if (close_held_until_ms_ != 0) due = std::min(due, close_held_until_ms_);
   if (planned_close_ != nullptr) due = std::min(due, planned_close_->due_ms);
-  if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + kCloseMs);
+  if (closing_since_ms_ != 0 && !is_poll) due = std::min(due, closing_since_ms_ + kCloseMs);
   if (over_rate_) due = std::min(due, now_ms + kRateCheckMs);
   if (const access::Token* token = client_.access.token.get()) {
     const std::int64_t left_s = token->expires_s + access::kClockToleranceS - wall_s() + 1;

@@ -164,8 +164,7 @@ class Connection : public Transport, public FairQueue::Member {
   /// The event stream that answers the present request.
   struct Events {
     std::optional<LongPoll> poll;
-    MonotonicMs planned_end_ms = 0;  ///< of the poll, as the last check knew it
-    bool is_chunked = true;          ///< false for HTTP/1.0
+    bool is_chunked = true;  ///< false for HTTP/1.0
   };
 
   /// The answer to a WebSocket handshake that is not accepted.

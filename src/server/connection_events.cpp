@@ -55,21 +55,23 @@ void Connection::follow(FollowEvents&& request) {
 void Connection::send_events(const Outgoing& events, bool crowd) {
   if (events_ == nullptr) return;
   const bool is_first = phase_ == Phase::waiting;
-  if (is_first) open_events();
   std::optional<LongPoll>& poll = events_->poll;
-  if (poll && events.event == EventKind::signal) {
-    // They would be out of date when a proxy passes the response on.
+  // A stream starts with `subscribed`. In a poll, signals would be out of date when a proxy passes the response on.
+  if (events.event == EventKind::signal && (is_first || poll)) {
     outbox_.skip(events.credit_bytes);
     return shard_->report_later(*this);
   }
+  if (is_first) open_events();
   send_chunks(events.frames, events.messages, events.credit_bytes, crowd);
   if (poll) poll->note(events.event, events.frames->size());
+  // It brings the end closer.
+  if (poll && events.event == EventKind::live) check_again(monotonic_ms() + 1);
   // Not before the first event: a block without an id would make some clients forget theirs.
   if (is_first) {
     const std::uint64_t retry_ms = poll ? kPollRetryMs : kStreamRetryMsMin + id() * 37 % kStreamRetryMsMin;
     send_chunks(wire::chunk_of("retry: " + std::to_string(retry_ms) + "\n\n"));
   }
-  if (events.event == EventKind::last) end_events();
+  if (events.event == EventKind::end) end_events();
 }
 
 void Connection::send_chunks(const SharedBytes& chunks, std::size_t events, std::size_t credit_bytes, bool crowd) {
@@ -80,36 +82,31 @@ void Connection::send_chunks(const SharedBytes& chunks, std::size_t events, std:
 void Connection::open_events() {
   set_phase(Phase::open);
   pinged_ms_ = unattended_ms_ = phase_since_ms_;
-  // The token may have been revoked while the request waited.
   check_again(phase_since_ms_ + 1);
   HttpResponse response = events_response();
   allow_origin(response);
-  http_->keep = http_->keep && (events_->poll || http_->head_only);
+  const bool is_endless = !events_->poll && !http_->head_only;
+  if (is_endless) http_->keep = false;
   const BodyEnd end = events_->is_chunked ? BodyEnd::last_chunk : BodyEnd::close;
   send(std::make_shared<const std::string>(head_of(response, http_->keep, end)), 0, 0);
   if (http_->head_only) return end_events();
-  if (http_->keep) {
-    http_->buffer.resize(kReadBytes);
-  } else {
-    // An idle stream keeps nothing of its request.
-    std::exchange(http_->reader, {});
-    std::exchange(http_->asked, {});
-    std::exchange(http_->buffer, std::string(1, '\0'));
-    hold_bytes(0);
-    // Its client answers no pings, so only unacknowledged comments show that its machine is gone.
-    const auto timeout_ms = static_cast<unsigned>(2 * shard_->limits_.idle_ms);
-    setsockopt(socket_fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
-  }
-  await_hangup();
+  // The token may have been revoked while the request waited.
+  refresh_access(phase_since_ms_);
+  if (is_endless) await_hangup();
 }
 
-/// Bytes that the client sends instead belong to its next request. Nothing more is read until the response has ended.
+/// Frees the request, and ends the stream when its client closes the connection or sends anything. A poll does not need this: like any
+/// other request, it ends within seconds, and the requests behind it wait unread.
 void Connection::await_hangup() {
-  std::string& buffer = http_->buffer;
-  async_read_at_least(1, buffer.data(), buffer.size(), [this](const std::error_code& error, std::size_t size) {
-    if (error) return websocket_->terminate(error);
-    guarded([&] { unread(http_->buffer.substr(0, size)); });
-  });
+  std::exchange(http_->reader, {});
+  std::exchange(http_->asked, {});
+  std::exchange(http_->buffer, std::string(1, '\0'));
+  hold_bytes(0);
+  // The client answers no pings, so only unacknowledged comments show that its machine is gone.
+  const auto timeout_ms = static_cast<unsigned>(2 * shard_->limits_.idle_ms);
+  setsockopt(socket_fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+  async_read_at_least(1, http_->buffer.data(), http_->buffer.size(),
+                      [this](const std::error_code& error, std::size_t /*size*/) { websocket_->terminate(error); });
 }
 
 /// Sends a comment, so that proxies and the client see that the stream works, and gives up on a client that takes nothing. Returns when
@@ -123,7 +120,7 @@ MonotonicMs Connection::check_events(MonotonicMs now_ms) {
   }
   if (events_->poll) {
     end_poll_if_due(now_ms);
-    return std::min(now_ms + idle_ms, events_->poll->end_ms());
+    return closing_since_ms_ != 0 ? now_ms + idle_ms : std::min(now_ms + idle_ms, events_->poll->end_ms());
   }
   if (now_ms >= pinged_ms_ + kCommentMs) {
     static const SharedBytes comment = wire::chunk_of(":\n\n");
@@ -134,11 +131,7 @@ MonotonicMs Connection::check_events(MonotonicMs now_ms) {
 }
 
 void Connection::end_poll_if_due(MonotonicMs now_ms) {
-  if (!events_->poll || phase_ != Phase::open || closing_since_ms_ != 0) return;
-  const MonotonicMs end_ms = events_->poll->end_ms();
-  if (now_ms >= end_ms) return end_events();
-  // `live` has brought the end closer.
-  if (std::exchange(events_->planned_end_ms, end_ms) != end_ms) check_again(now_ms + 1);
+  if (now_ms >= events_->poll->end_ms()) end_events();
 }
 
 /// Ends the response once the queued events are sent.

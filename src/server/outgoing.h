@@ -22,7 +22,7 @@ enum class EventKind : std::uint8_t {
   strokes,
   live,
   signal,
-  last,  ///< the subscription has ended, and so does the stream
+  end,  ///< the subscription has ended, and so does the stream
 };
 
 /// Frames for one or more connections. All of them share the buffer. If they are of several kinds, each kind needs an Outgoing of

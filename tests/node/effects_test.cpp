@@ -162,7 +162,7 @@ TEST(Effects, AnErrorRefusesAStreamOrEndsIt) {
   apply_effects(effects, noted.buffer, noted);
   EXPECT_EQ(noted.answers.at(0).second.status, 410);
   ASSERT_THAT(noted.batches.at(0), SizeIs(1));
-  EXPECT_EQ(noted.batches[0][0].event, server::EventKind::last);
+  EXPECT_EQ(noted.batches[0][0].event, server::EventKind::end);
   EXPECT_THAT(*noted.batches[0][0].frames, HasSubstr("no more\"}\n\n"));
 }
 

@@ -1,5 +1,6 @@
 // Event streams and long polls: how they open, end and share a connection with later requests.
 #include <gmock/gmock.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <functional>
@@ -131,7 +132,7 @@ TEST_F(EventStreams, TheLastEventEndsTheResponseInBothVersionsOfHttp) {
        {std::pair<const char*, std::string>("1.1", "f\r\ndata: deleted\n\n" + kEnd), {"1.0", "data: deleted\n\n"}}) {
     RawClient reader = client();
     const ConnId conn = open(reader, request_for("", "GET", version));
-    emit(conn, EventKind::last, "deleted");
+    emit(conn, EventKind::end, "deleted");
     EXPECT_THAT(reader.read_all(), EndsWith(rest));
     EXPECT_TRUE(is_closed(conn));
   }
@@ -182,7 +183,6 @@ TEST_F(EventStreams, AStoppingNodeSaysGoawayAndEndsTheResponse) {
   start();
   RawClient reader = client();
   open(reader, request_for(""));
-  reader.send_raw("bytes that no stream reads");
   std::thread stopping([this] { server->stop(60'000, 150); });
   EXPECT_THAT(reader.read_all(), EndsWith("data: {\"type\":\"goaway\",\"retry_ms\":150}\n\n" + kEnd));
   reader.close_now();
@@ -218,6 +218,32 @@ TEST_F(EventStreams, PollsShareAConnectionButNotTheirEvents) {
   EXPECT_TRUE(node.wait([this] { return node.closed.size() == node.opened.size(); }));
 }
 
+TEST_F(EventStreams, RequestsBehindAPollAreHandledAlsoIfTheirClientSendsNoMore) {
+  start();
+  for (const auto& [next, answer] : {std::pair<std::string, const char*>(upgrade_request(), "HTTP/1.1 101 "),
+                                     {"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n", "true}"}}) {
+    RawClient reader = client();
+    const ConnId conn = open(reader, request_for("?once") + next);
+    ::shutdown(reader.fd(), SHUT_WR);
+    EXPECT_FALSE(is_closed(conn, kGlance));
+    emit(conn, EventKind::end, "deleted");
+    EXPECT_THAT(read_until(reader, answer), HasSubstr(answer));
+  }
+}
+
+TEST_F(EventStreams, AStreamStartsWithSubscribedAndEndsIfItsClientSendsBytes) {
+  start();
+  RawClient reader = client();
+  reader.send_raw(request_for(""));
+  const ConnId conn = subscription();
+  emit(conn, EventKind::signal, "early", 3);
+  emit(conn, EventKind::other, "subscribed");
+  EXPECT_THAT(read_until(reader, "retry: "), Not(HasSubstr("early")));
+  EXPECT_TRUE(node.wait([&] { return node.written[conn] == 3; }));
+  reader.send_raw("x");
+  EXPECT_TRUE(is_closed(conn));
+}
+
 TEST_F(EventStreams, APollWithoutNewsEndsAfterItsWait) {
   start();
   RawClient reader = client();
@@ -229,7 +255,7 @@ TEST_F(EventStreams, APollWithoutNewsEndsAfterItsWait) {
   EXPECT_EQ(reader.read_some(), wire::kLastChunk);
 }
 
-TEST(LongPolls, EndWithNewsOnceTheyAreLive) {
+TEST(LongPolls, EndWithStrokesOnceTheyAreLive) {
   const auto end_after = [](std::initializer_list<EventKind> events, std::size_t bytes = 1) {
     LongPoll poll(1'000, 2'000);
     for (const EventKind event : events)
@@ -241,7 +267,7 @@ TEST(LongPolls, EndWithNewsOnceTheyAreLive) {
   EXPECT_EQ(end_after({Kind::other, Kind::live}), 2'000U);
   EXPECT_EQ(end_after({Kind::other, Kind::strokes, Kind::live}), 0U);
   EXPECT_EQ(end_after({Kind::other, Kind::live, Kind::strokes}), 0U);
-  EXPECT_EQ(end_after({Kind::other, Kind::live, Kind::live}), 0U);
+  EXPECT_EQ(end_after({Kind::other, Kind::live, Kind::live}), 2'000U);
   EXPECT_EQ(end_after({Kind::other, Kind::strokes}, kPollBytesMax), 0U);
   EXPECT_EQ(end_after({Kind::other}, kPollBytesMax), kPollMs) << "a long cursor must leave room for strokes";
 }
