@@ -42,7 +42,10 @@ async function project(name, files, type = 'module') {
 }
 
 const install = (cwd, packages) =>
-  execFileSync('npm', ['install', '--offline', '--install-links=false', '--no-audit', '--no-fund', ...packages], { cwd, stdio: 'pipe' });
+  execFileSync('npm', ['install', '--offline', '--install-links=false', '--no-audit', '--no-fund', ...packages], {
+    cwd,
+    stdio: 'pipe',
+  });
 
 /** Runs a program, while this process serves it. */
 function run(program, args, cwd) {
