@@ -203,6 +203,7 @@ stroke with "duplicate":true is probably a second copy of a retried stroke: draw
 
   inkmesh tail http://127.0.0.1:8081 drawing_demo
   inkmesh tail http://127.0.0.1:8081 drawing_demo --live
+  inkmesh tail http://127.0.0.1:8081 drawing_demo --last 20
   inkmesh tail http://127.0.0.1:8081 drawing_demo --once | jq -c .data > strokes.jsonl
 )";
 

@@ -47,6 +47,13 @@ std::string_view forgotten_epoch(std::string_view name) {
   return ends_with(name, kExpunged) || ends_with(name, kOutdated) ? node_of(name) : std::string_view();
 }
 
+std::string implicit_shape(std::string_view client, Op op) {
+  std::uint64_t hash = 0;
+  for (const char character : client)
+    hash = (131 * hash + static_cast<unsigned char>(character)) % 1'000'000'000;
+  return std::to_string(op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
+}
+
 std::string marked_name(std::string_view origin, std::string_view mark) {
   return std::string(epoch_of(origin)).append(mark);
 }

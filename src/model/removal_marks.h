@@ -24,6 +24,10 @@ std::string_view epoch_of(std::string_view origin);
 /// The epoch of the origin whose strokes are removed for good; empty: the name is another one.
 std::string_view forgotten_epoch(std::string_view name);
 
+/// The `NAME~replaced` by which later versions of a shape refer to a first version that has none. Equals shapeOf() in
+/// web/client/drawing.js.
+std::string implicit_shape(std::string_view client, Op op);
+
 /// The name under which `removes` lists the origin's strokes with that mark.
 std::string marked_name(std::string_view origin, std::string_view mark);
 /// True if `removes` has any of these numbers under that name.

@@ -42,13 +42,13 @@ ReadDone WithholdingReader::read(const Read& read) {
   for (;;) {
     ReadDone done = read_stored_(read);
     if (done.forgotten.empty()) return done;
-    if (!withhold(done)) continue;
+    if (!withhold(read, done)) continue;
     cut_to_bytes(read.limit_bytes, done);
     return done;
   }
 }
 
-bool WithholdingReader::withhold(ReadDone& done) {
+bool WithholdingReader::withhold(const Read& read, ReadDone& done) {
   const auto is_withheld = [&done](const StrokePtr& stroke) {
     return stroke->gap == nullptr && is_forgotten(done.forgotten, stroke->origin, stroke->seq);
   };
@@ -56,7 +56,7 @@ bool WithholdingReader::withhold(ReadDone& done) {
     end = std::find_if(begin, done.strokes.end(),
                        [&](const StrokePtr& next) { return next->origin != (*begin)->origin; });
     if (std::none_of(begin, end, is_withheld)) continue;
-    const std::optional<std::uint64_t> before = hash_before(**begin);
+    const std::optional<std::uint64_t> before = read.is_for_client ? kUnknownHash : hash_before(**begin);
     if (!before) return false;
     std::uint64_t running_hash = *before;
     for (auto stroke = begin; stroke != end; ++stroke) {

@@ -32,7 +32,7 @@ class WithholdingReader {
 
  private:
   /// Returns false if a compaction has replaced strokes of the page meanwhile.
-  bool withhold(ReadDone& done);
+  bool withhold(const Read& read, ReadDone& done);
   /// The running hash before that stroke; kUnknownHash if an earlier record is damaged. Nothing: a gap has taken the stroke's place.
   std::optional<std::uint64_t> hash_before(const Stroke& stroke);
 

@@ -24,6 +24,7 @@ enum Field : std::size_t {
   cursor,
   since,
   live,
+  last_strokes,
   op,
   data,
   retry,
@@ -38,7 +39,7 @@ enum Field : std::size_t {
 };
 
 constexpr std::array<std::string_view, field_count> kFieldNames = {
-    "type",  "id",     "channel", "cursor", "since",   "live", "op",    "data",
+    "type",  "id",     "channel", "cursor", "since",   "live", "last",  "op", "data",
     "retry", "client", "token",   "key",    "removes", "name", "color", "to"};
 
 static_assert(kDataDepthMax <= 64);
@@ -233,13 +234,14 @@ class Reader {
     return fail(ErrorCode::bad_message, name(field) + " must be " + std::string(expected));
   }
 
-  bool number(Field field, std::uint64_t min, std::uint64_t& out) {
-    if (const auto value = has(field) ? whole_number(slices_[field]) : std::nullopt; value && *value >= min) {
+  bool number(Field field, std::uint64_t min, std::uint64_t& out, std::uint64_t max = kNumberMax) {
+    const auto value = has(field) ? whole_number(slices_[field]) : std::nullopt;
+    if (value && *value >= min && *value <= max) {
       out = *value;
       return true;
     }
     const std::string expected =
-        "a whole number from " + std::to_string(min) + " to " + std::to_string(kNumberMax) + ", in digits only";
+        "a whole number from " + std::to_string(min) + " to " + std::to_string(max) + ", in digits only";
     return required(field, expected) && wrong(field, expected);
   }
 
@@ -309,6 +311,14 @@ class Reader {
     if (!flag(live, from_now)) return false;
     if (static_cast<int>(has(cursor)) + static_cast<int>(has(since)) + static_cast<int>(from_now) > 1) {
       return fail(ErrorCode::bad_message, "only one of cursor, since and live can be given");
+    }
+    if (has(last_strokes) && (has(since) || from_now))
+      return fail(ErrorCode::bad_message, "only one of last, since and live can be given");
+    if (has(last_strokes) && !has(cursor)) {
+      std::uint64_t count = 0;
+      if (!number(last_strokes, 0, count, kLastMax)) return false;
+      out.kind = StartAt::Kind::last;
+      out.last = static_cast<std::uint32_t>(count);
     }
     if (from_now) out.kind = StartAt::Kind::live;
     if (has(since)) {

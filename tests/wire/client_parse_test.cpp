@@ -219,6 +219,24 @@ TEST(ClientParse, OnlyOneStart) {
   }
 }
 
+TEST(ClientParse, Last) {
+  const std::string subscribe = R"({"type":"subscribe","id":1,"channel":"c",)";
+  for (const std::uint32_t count : {0U, 1U, kLastMax}) {
+    const auto last = parsed<Subscribe>(subscribe + R"("live":false,"last":)" + std::to_string(count) + "}");
+    EXPECT_EQ(last.start.kind, StartAt::Kind::last);
+    EXPECT_EQ(last.start.last, count);
+  }
+  EXPECT_EQ(parsed<Subscribe>(subscribe + R"("last":5,"cursor":{}})").start.kind, StartAt::Kind::cursor);
+  for (const char* bad : {"10001", "4294967297", "-1", "1.0", "\"5\"", "null", "true"}) {
+    expect_refused(subscribe + R"("last":)" + bad + "}", ErrorCode::bad_message, 1,
+                   "last must be a whole number from 0 to 10000, in digits only");
+  }
+  for (const char* other : {R"("since":1})", R"("live":true})"}) {
+    expect_refused(subscribe + R"("last":5,)" + other, ErrorCode::bad_message, 1,
+                   "only one of last, since and live can be given");
+  }
+}
+
 TEST(ClientParse, CursorsAreChecked) {
   const std::string long_origin(64, 'o');
   const std::string too_long = R"({")" + long_origin + R"(o":1})";

@@ -136,6 +136,7 @@ struct ChannelArguments {
 
 struct TailArguments : ChannelArguments {
   std::optional<std::uint64_t> since;
+  std::optional<std::uint64_t> last;
   bool live = false;
   std::string cursor;
   bool once = false;

@@ -34,6 +34,10 @@ ReaderStart start_of(const TailArguments& arguments) {
     start.kind = ReaderStart::Kind::since;
     start.since = *arguments.since;
   }
+  if (arguments.last) {
+    start.kind = ReaderStart::Kind::last;
+    start.last = *arguments.last;
+  }
   if (arguments.cursor.empty()) return start;
   start.kind = ReaderStart::Kind::cursor;
   const auto cursor = cursor_of(arguments.cursor);
@@ -58,6 +62,8 @@ std::string ChannelReader::subscribe_message(std::size_t bytes_max) const {
     message.member("since", start_.since);
   } else if (start_.kind == ReaderStart::Kind::live) {
     message.member("live", true);
+  } else if (start_.kind == ReaderStart::Kind::last) {
+    message.member("last", start_.last);
   }
   return message.end_object().take();
 }
@@ -109,6 +115,8 @@ void ChannelReader::take_subscribed(const JsonObject& message, ReaderNews& news)
     if (mode == "full" && has_cursor() && !cursor_.empty()) {
       news.note = "the strokes are repeated from the first one, because the cursor is too long or unknown to the node";
     }
+    if (mode == "full" && !has_cursor() && start_.kind == ReaderStart::Kind::last)
+      news.note = "all strokes follow, because the node is of release 0.4.0 or earlier and ignores --last";
     cursor_ = *cursor;
     news.from_start = mode != "delta";
   }

@@ -14,9 +14,10 @@
 namespace inkmesh::cli {
 
 struct ReaderStart {
-  enum class Kind { full, cursor, since, live } kind = Kind::full;
+  enum class Kind { full, cursor, since, live, last } kind = Kind::full;
   Cursor cursor;
   TimeUs since = 0;
+  std::uint64_t last = 0;  ///< the number of newest strokes
 };
 
 /// The content of one message.

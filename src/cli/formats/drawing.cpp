@@ -20,6 +20,7 @@
 #include "cli/formats/json_file.h"
 #include "cli/formats/scene.h"
 #include "config/config_values.h"
+#include "model/removal_marks.h"
 #include "wire/json_scanner.h"
 
 namespace inkmesh::cli {
@@ -38,14 +39,6 @@ std::string shown(std::string_view value) {
   constexpr std::size_t kShownMax = 40;
   if (value.empty()) return "nothing";
   return std::string(value.substr(0, kShownMax)) + (value.size() > kShownMax ? "…" : "");
-}
-
-/// The name by which later versions of a shape refer to a first version that has none. Equals shapeOf() in web/client/drawing.js.
-std::string derived_shape(const DrawnStroke& stroke) {
-  std::uint64_t hash = 0;
-  for (const char character : stroke.client)
-    hash = (131 * hash + static_cast<unsigned char>(character)) % 1'000'000'000;
-  return std::to_string(stroke.op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
 }
 
 /// Checks the line that describes the file, and returns it.
@@ -123,7 +116,7 @@ void Drawing::take(const JsonObject& entry) {
     // A message with a single stroke has these two as well.
     if (name != "type" && name != "channel") json.key(name).raw(raw);
   }
-  stroke.shape = shape.empty() ? derived_shape(stroke) : std::move(shape);
+  stroke.shape = shape.empty() ? core::implicit_shape(stroke.client, stroke.op) : std::move(shape);
   stroke.json = on_one_line(json.end_object().take());
   strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }

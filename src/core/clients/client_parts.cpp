@@ -11,8 +11,9 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
                first_request(given.seed, 2)),
       publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated),
       orphans(basics, publisher),
-      history_pages(basics, sync.catch_up, orphans, given.limits.history_pages),
-      subscriptions(basics, connections, fan_out, sync.catch_up, orphans),
+      newest(basics),
+      history_pages(basics, sync.catch_up, orphans, newest, given.limits.history_pages),
+      subscriptions(basics, connections, fan_out, sync.catch_up, orphans, newest),
       lingering(basics.turn_, interest, sync.catch_up),
       presence(basics, connections),
       signals(basics, connections, push.in_flight, fan_out, presence) {}
@@ -20,6 +21,7 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
 void ClientParts::tick() {
   repeated.tick();
   orphans.tick();
+  newest.tick();
   subscriptions.tick();
   lingering.tick();
   history_pages.tick();
@@ -31,6 +33,8 @@ void ClientParts::flush() {
   // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
   subscriptions.flush();
   history_pages.flush();
+  // After both, which ask it for starts.
+  newest.flush();
   // After the strokes: signals and presence get the space that those leave in the connections.
   signals.flush();
   presence.flush();

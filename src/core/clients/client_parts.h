@@ -7,6 +7,7 @@
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
 #include "core/clients/lingering_interest.h"
+#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/clients/presence.h"
 #include "core/clients/publish.h"
@@ -31,6 +32,7 @@ struct ClientParts {
   RepeatedPublishes repeated;
   Publisher publisher;
   Orphans orphans;
+  NewestStarts newest;
   HistoryPages history_pages;
   Subscriptions subscriptions;
   LingeringInterest lingering;

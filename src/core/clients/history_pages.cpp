@@ -61,7 +61,9 @@ bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
 bool HistoryPages::waits(const PendingPage& page) const {
   ChannelLog& log = *page.log;
   if (log.withheld.is_searching || !orphans_.may_serve(log)) return true;
-  if (turn_.ms() >= page.until_ms) return false;
+  // The newest strokes of a long history that is still arriving would be followed by all the others.
+  const bool needs_rest = page.request.start.kind == StartAt::Kind::last && catch_up_.is_fetching(log);
+  if (turn_.ms() >= page.until_ms && !needs_rest) return false;
   return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
 
@@ -73,8 +75,23 @@ void HistoryPages::start(PendingPage page) {
   }
 }
 
+void HistoryPages::find_newest(PendingPage page) {
+  // Requests over HTTP have no connection in the core, so they share one place in the queue.
+  NewestStarts::Request request{page.log, page.request.start.last, 0, true, {}};
+  request.then = [this, page = std::move(page)](NewestStrokes::Start&& found) mutable {
+    --searches_;
+    const bool is_by_time = page.request.removed && found.ts;
+    page.request.start = is_by_time ? StartAt{StartAt::Kind::since, {}, *found.ts}
+                                    : StartAt{StartAt::Kind::cursor, std::move(found.cursor)};
+    read(std::move(page));
+  };
+  ++searches_;
+  newest_.find(std::move(request));
+}
+
 void HistoryPages::read(PendingPage page) {
   if (page.log->withheld.has_no_history) page.request.removed = false;
+  if (page.request.start.kind == StartAt::Kind::last) return find_newest(std::move(page));
   const bool removed = page.request.removed;
   if (removed && removed_reads_ + fillings_.size() >= kFillingsMax) {
     removed_queue_.push_back(std::move(page));
@@ -95,6 +112,7 @@ void HistoryPages::read(PendingPage page) {
   }
   read.limit_bytes = kPageBytes;
   read.limit_strokes = kPageStrokes;
+  read.is_for_client = true;
   if (removed) {
     read.removed = Read::Removed::in_place;
     ++removed_reads_;

@@ -7,6 +7,9 @@
 //                                                                       +-------------> filling --------------------+
 //                                                                           all peers have answered, or kAnswerMs have passed
 //
+// A request for the newest strokes gets its start from NewestStarts before the read. With removed strokes it starts at the time of the
+// oldest of them, so that it has all that was drawn or removed since.
+//
 // Filling: this node's store has put the removed strokes of its own history in place of gaps. For the gaps that are left, the other
 // holders of the channel are asked: this node may have come later, or have lost its disk.
 #pragma once
@@ -18,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
@@ -30,8 +34,8 @@ namespace inkmesh::core {
 class HistoryPages : Basics {
  public:
   /// `pages_max`: requests that wait for their answer. More are refused.
-  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, std::size_t pages_max)
-      : Basics(basics), catch_up_(catch_up), orphans_(orphans), pages_max_(pages_max) {}
+  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, NewestStarts& newest, std::size_t pages_max)
+      : Basics(basics), catch_up_(catch_up), orphans_(orphans), newest_(newest), pages_max_(pages_max) {}
 
   /// Answered by one HistoryPage.
   void request(HistoryRequest request);
@@ -42,7 +46,7 @@ class HistoryPages : Basics {
   void tick();
 
   std::size_t pending() const {
-    return waiting_.size() + reads_ + queue_.size() + removed_queue_.size() + fillings_.size();
+    return waiting_.size() + searches_ + reads_ + queue_.size() + removed_queue_.size() + fillings_.size();
   }
 
  private:
@@ -71,6 +75,7 @@ class HistoryPages : Basics {
   bool is_complete(ChannelLog& log, const PendingPage& page) const;
   bool waits(const PendingPage& page) const;
   void start(PendingPage page);
+  void find_newest(PendingPage page);
   void read(PendingPage page);
   void on_read(const PendingPage& asked, const ReadDone& done);
   void read_next();
@@ -80,8 +85,10 @@ class HistoryPages : Basics {
 
   CatchUp& catch_up_;
   Orphans& orphans_;
+  NewestStarts& newest_;
   const std::size_t pages_max_;
   std::vector<PendingPage> waiting_;       ///< for their channel to be complete
+  std::size_t searches_ = 0;               ///< at NewestStarts
   std::size_t reads_ = 0;                  ///< open at the store
   std::deque<PendingPage> queue_;          ///< for a read
   std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes

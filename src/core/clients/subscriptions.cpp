@@ -167,6 +167,8 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   subscriber.round = catch_up_.request_round(log);
   if (event.start.kind == StartAt::Kind::since) {
     subscriber.since = event.start.since;
+  } else if (event.start.kind == StartAt::Kind::last) {
+    subscriber.last = event.start.last;
   } else if (event.start.kind != StartAt::Kind::live) {
     begin_at(client, log, subscriber, event.start.cursor);
   }
@@ -194,6 +196,7 @@ bool Subscriptions::subscribed(ConnId conn, const ChannelLog& log) const {
 void Subscriptions::remove(Client& client, ChannelLog& log) {
   Subscriber& subscriber = client.subscribers.at(&log);
   set_paused(client, subscriber, false);
+  if (subscriber.search != 0) newest_.cancel(subscriber.search);
   forget_cursor(client, subscriber);
   connections_.remove_subscription(client.connection);
   if (subscriber.awaiting) {
@@ -294,6 +297,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   if (!orphans_.may_serve(log)) return await_complete(client, log, subscriber);
   // Peers send erased strokes before their removals, and this node's copy may be old.
   if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
+  if (!subscriber.cursor && subscriber.mode == Mode::last) return find_newest(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
   if (!subscriber.cursor && subscriber.since) {
     // The store finds the cursor.
@@ -338,6 +342,31 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   tell_live(client, log, subscriber);
 }
 
+void Subscriptions::find_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  // Otherwise the subscriber would get all that has not arrived yet.
+  if (turn_.ms() >= subscriber.since_ms + kAnswerMs && catch_up_.is_fetching(log)) {
+    subscriber.since_ms = turn_.ms();
+    answer_by_.push_back({turn_.ms() + kAnswerMs, {client.conn, &log}});
+  }
+  if (awaits_history(log, subscriber)) return await_complete(client, log, subscriber);
+  subscriber.reading = true;
+  // remove() cancels the search, so the references stay valid.
+  const auto begin = [this, &client, &log, &subscriber](NewestStrokes::Start&& start) {
+    subscriber.search = 0;
+    subscriber.reading = false;
+    begin_at(client, log, subscriber, std::move(start.cursor));
+    queue(client, log, subscriber);
+  };
+  subscriber.search = newest_.find({&log, subscriber.last, client.connection.share, false, begin});
+}
+
+/// While too few nodes can be reached for a complete history, it waits for what those have.
+bool Subscriptions::awaits_history(ChannelLog& log, const Subscriber& subscriber) const {
+  if (turn_.ms() >= subscriber.since_ms + kAnswerMs) return false;
+  if (catch_up_.complete(log, subscriber.round)) return !orphans_.may_complete(log, catch_up_.complete_heads(log));
+  return catch_up_.can_complete(log) ? !catch_up_.waits_for_distant(log) : !catch_up_.asked(log, subscriber.round);
+}
+
 void Subscriptions::send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes) {
   DeliverStrokes deliver{only(client.conn), std::move(strokes), bytes};
   if (is_stream(client.conn)) {
@@ -369,6 +398,7 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   }
   read.limit_bytes = std::min(subscriber.served ? kReadBytes : kFirstReadBytes, connections_.part_bytes());
   read.limit_strokes = kReadStrokes;
+  read.is_for_client = true;
   client.connection.reserved_bytes += read.limit_bytes;
   reads_waiting_.charge(client.reads, read.limit_bytes);
   ++reads_;

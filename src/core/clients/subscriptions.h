@@ -26,6 +26,7 @@
 #include "base/fair_queue.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
+#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
@@ -37,8 +38,14 @@ namespace inkmesh::core {
 
 class Subscriptions : Basics {
  public:
-  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up, Orphans& orphans)
-      : Basics(basics), connections_(connections), fan_out_(fan_out), catch_up_(catch_up), orphans_(orphans) {}
+  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up, Orphans& orphans,
+                NewestStarts& newest)
+      : Basics(basics),
+        connections_(connections),
+        fan_out_(fan_out),
+        catch_up_(catch_up),
+        orphans_(orphans),
+        newest_(newest) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
   /// refused: the client has been told.
@@ -99,12 +106,14 @@ class Subscriptions : Basics {
     /// Strokes up to here were sent. Nothing: the start is not known yet. Not kept while following.
     std::optional<Cursor> cursor;
     std::optional<TimeUs> since;  ///< it begins at this time
+    std::uint32_t last = 0;       ///< with Mode::last
+    Ticket search = 0;            ///< of NewestStarts, while it looks for the start
     bool reading = false;
     bool queued = false;           ///< on ready_
     bool awaiting = false;         ///< in awaiting_
     bool served = false;           ///< it was sent strokes
     std::size_t cursor_bytes = 0;  ///< of the cursor that the client has sent, while it is kept
-    MonotonicMs since_ms = 0;      ///< when it subscribed
+    MonotonicMs since_ms = 0;      ///< when it subscribed, or began to wait again for a long history
     CatchUp::Round round = 0;      ///< once it is complete, so is the history
     bool told_live = false;        ///< the client has got `live`,
     bool told_complete = false;    ///< and with `complete: true`
@@ -162,6 +171,8 @@ class Subscriptions : Basics {
   void serve(Client& client, ChannelLog& log, Subscriber& subscriber);
   void replay(Client& client, ChannelLog& log, Subscriber& subscriber);
   void begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor);
+  void find_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
+  bool awaits_history(ChannelLog& log, const Subscriber& subscriber) const;
   void send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes);
   /// It waits among all that want to read: what comes later must not be first.
   void request_read(Client& client, ChannelLog& log, Subscriber& subscriber);
@@ -180,6 +191,7 @@ class Subscriptions : Basics {
   FanOut& fan_out_;
   CatchUp& catch_up_;
   Orphans& orphans_;
+  NewestStarts& newest_;
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open
   FairQueue ready_;                   ///< clients with subscribers to be served

@@ -51,6 +51,10 @@ class OriginLog {
   TimeUs ts() const {
     return ts_;
   }
+  /// False: none of its strokes and gaps removes others.
+  bool has_removals() const {
+    return has_removals_;
+  }
   /// After the last committed stroke.
   std::uint64_t running_hash() const {
     return hash_committed_;
@@ -80,8 +84,9 @@ class OriginLog {
   friend struct ChannelLog;
 
   const Origin* origin_ = nullptr;
-  bool is_active_ = false;       ///< in ChannelLog::active()
-  bool in_trim_ = false;         ///< in ChannelLogs::to_trim_
+  bool is_active_ = false;  ///< in ChannelLog::active()
+  bool in_trim_ = false;    ///< in ChannelLogs::to_trim_
+  bool has_removals_ = false;
   MonotonicMs appended_ms_ = 0;  ///< when a stroke was appended last
   Seq visible_ = 0;
   Seq appended_ = 0;

@@ -186,6 +186,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
     origin_log.hash_appended_ = origin_log.hash_committed_ = head.running_hash;
     origin_log.ts_ = head.ts;
+    origin_log.has_removals_ = head.has_removals;
     log.committed_strokes_ += head.seq;
     log.last_ts_ = std::max(log.last_ts_, head.ts);
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);

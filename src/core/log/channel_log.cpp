@@ -178,6 +178,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
   origin_log.recent_.push_back(stroke);
   log.last_ts_ = std::max(log.last_ts_, stroke->ts);
   if (stroke->removes != nullptr) {
+    origin_log.has_removals_ = true;
     log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
     if (removes_for_good(*stroke->removes, kExpunged)) log.withheld.has_expunged = true;
   }

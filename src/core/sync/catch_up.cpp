@@ -86,6 +86,11 @@ bool CatchUp::waits_for_distant(const ChannelLog& log) const {
          std::all_of(state->holders.begin(), state->holders.end(), is_distant) && home_vouches(log, *state);
 }
 
+bool CatchUp::is_fetching(const ChannelLog& log) const {
+  const State* state = find(log);
+  return state != nullptr && turn_.ms() < state->fetching_until_ms;
+}
+
 std::vector<ChannelRef> CatchUp::take_finished() {
   for (const ChannelRef& log : finished_)
     states_.at(log).finished = false;
@@ -385,6 +390,7 @@ bool CatchUp::pull_rest(ChannelLog& log, State& state, std::size_t at) {
   PullInFlight& pull = state.pulls.front();
   // A full store refuses strokes again and again: without progress there is no next pull.
   if (pull.exclusive && state.reached.covers(have)) return false;
+  if (!state.reached.covers(have)) state.fetching_until_ms = turn_.ms() + kAnswerMs;
   if (!pull.exclusive) state.reached = Cursor{};
   pull.exclusive = true;
   state.reached.merge(have);

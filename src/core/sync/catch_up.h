@@ -65,6 +65,8 @@ class CatchUp : Basics {
   /// True while the round waits for distant nodes alone, and a near home has answered. Only strokes that are on their way from
   /// another zone can be missing then.
   bool waits_for_distant(const ChannelLog& log) const;
+  /// True while a history is arriving that takes several pulls, and for kAnswerMs after its last part was asked for.
+  bool is_fetching(const ChannelLog& log) const;
   /// The peers that may have strokes of the channel and can be reached: its homes first.
   std::vector<NodeIx> holders(const ChannelLog& log) const;
   /// The channels that may have become complete since the last call, or wait for distant nodes alone. Each is named once.
@@ -128,6 +130,7 @@ class CatchUp : Basics {
     Cursor found;                  ///< their heads
     bool home_answered = false;
     Cursor reached;  ///< how far the exclusive pulls have come
+    MonotonicMs fetching_until_ms = 0;
     // The results of the rounds.
     Round requested = 0;           ///< the latest round that is waited for
     Round complete_round = 0;      ///< the latest round that was complete,

@@ -1,6 +1,7 @@
 e2e_test(checker)
 e2e_test(protocol)
 e2e_test(subscriptions)
+e2e_test(last)
 e2e_test(http)
 e2e_test(events)
 e2e_test(listings)
