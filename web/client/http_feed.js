@@ -150,6 +150,8 @@ export class Feed {
     const start = RECENT[this.#recent] ?? (this.#cursor ? { cursor: JSON.stringify(this.#cursor) } : this.#start);
     /** @type {Record<string, any>} */
     const fields = { ...QUERIES[way], ...start };
+    // Distant nodes confirm a round trip later that nothing is missing. A poll reports that only when its wait ends.
+    if (fields.once && this.#complete === false) fields.wait = 1;
     const query = new URLSearchParams();
     for (const name in fields) if (fields[name] !== undefined && fields[name] !== null) query.set(name, fields[name]);
     const call = (this.#call = new HttpCall(link.network, way === STREAM ? FIRST_EVENT_MS : SILENCE_MS));

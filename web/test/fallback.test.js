@@ -160,6 +160,14 @@ test('start, completeness, signals, goaway, refusal and deletion reach the subsc
   assert.deepEqual([secret.state, events, got.length, network.readers.size], ['refused', ['deleted'], 90, 0]);
 });
 
+test('polls learn that distant nodes have answered, and report it once', async () => {
+  const { clock, lives } = await open({ holdsBack: true, complete: false, completeAfterMs: 200 });
+  await clock.advance(3_000);
+  assert.deepEqual(lives, [false, true]);
+  await clock.advance(30_000);
+  assert.deepEqual(lives, [false, true]);
+});
+
 test('a subscription whose requests keep failing is not called live', async () => {
   const { clock, network, subscription } = await open();
   network.intercept = ({ path }) => (path.endsWith('events') ? ofProxy(502) : undefined);

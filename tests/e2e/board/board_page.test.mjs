@@ -75,6 +75,7 @@ it('a tool that is chosen while the board opens stays chosen', async () => {
     socket.onMessage((message) => node.send(message));
     for (const message of early) node.send(message);
   });
+  await window.page.route(/\/welcome\?/, (route) => route.abort());
   await window.show(http, 'opening', { wait: false });
   await window.page.getByTestId('toolbar-ellipse').waitFor({ state: 'attached' });
   await window.page.keyboard.press('o');

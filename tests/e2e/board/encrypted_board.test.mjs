@@ -160,6 +160,7 @@ it('a board that was open before opens without a connection', async () => {
   await ann.leave();
   const tab = BoardWindow.of(await ann.context.newPage());
   await tab.page.routeWebSocket(/\/ws$/, (socket) => socket.close());
+  await tab.page.route(/\/welcome\?/, (route) => route.abort());
   await tab.visit(link, { wait: false });
   await tab.when('it is there', hasText(SECRET));
   await tab.page.close();

@@ -23,6 +23,8 @@ export class FakeHttp extends FakeNetwork {
   /** The hosts that run release 0.4.0. */
   old = new Set();
   complete = true;
+  /** Each answer is incomplete at first, and complete after this time. */
+  completeAfterMs = Infinity;
   /** @type {{host: string, path: string, query: URLSearchParams, token?: string, body?: object}[]} */
   requests = [];
   /** The event requests that have not ended. */
@@ -171,7 +173,8 @@ export class FakeHttp extends FakeNetwork {
         write(':\n\n');
         after(8_000, beat);
       };
-      after(8_000, isPoll ? () => finish() : beat);
+      after(this.completeAfterMs, () => event({ type: 'live', channel, complete: true }));
+      after(1_000 * (start.wait ?? 8), isPoll ? () => finish() : beat);
       after(this.cutsAfterMs, reader.cut);
       return isPoll && (start.wait === 0 || messages[1].type === 'strokes') && finish();
     });

@@ -2,7 +2,7 @@
  * The right of one channel to keep an HTTP request open. All tabs of a site share these rights, and the channels that were opened or
  * looked at last have them. Outside browsers there is no limit.
  *
- * Each turn lists the claims that it has heard of. It knows all that are newer than its own, which is enough to tell when to give way.
+ * Each turn lists the claims that it has received. It knows all that are newer than its own, which is enough to tell when to give way.
  */
 export class Turn {
     /** @param {() => void} lost Is called when the open request must end. */
