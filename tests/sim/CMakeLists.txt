@@ -11,6 +11,7 @@ set(simulation_sources
   history.cpp
   list_change.cpp
   network.cpp
+  newest_readers.cpp
   options.cpp
   orphan_watch.cpp
   other_cluster.cpp
@@ -86,6 +87,7 @@ sim_run(sim partitions 1 100 --partitions)
 sim_run(sim list_changes 1 300 --list-changes)
 sim_run(sim mistakes 1 150 --mistakes)
 sim_run(sim back_end 1 60 --back-end)
+sim_run(sim readers 1 60 --readers)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
@@ -101,6 +103,7 @@ sim_run(soak list_changes 301 6000 --list-changes)
 sim_run(soak mistakes 151 5850 --mistakes)
 sim_run(soak back_end 61 3150 --back-end)
 sim_run(soak back_end_list_changes 101 2000 --back-end --list-changes)
+sim_run(soak readers 61 2000 --readers)
 sim_run(soak fifty_nodes 2 32 ${fifty_nodes})
 sim_run(soak many_clients 2 6 ${many_clients})
 sim_run(soak two_hundred_nodes 2 1 --nodes 200 --clients 1000 --ops 500)

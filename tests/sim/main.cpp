@@ -80,6 +80,7 @@ constexpr std::string_view kHelp =
     "  --mistakes    in each run an operator mixes up two clusters, restarts with another file, or boots a retired "
     "node\n"
     "  --back-end    in each run a back end follows the change feed and reads the lists\n"
+    "  --readers     in each run some subscribers are event streams, and some start at the newest strokes\n"
     "  --verbose     print the whole history of a single seed\n"
     "  --shrink      simplify a failing run before printing its history\n"
     "  --keep-going  continue after a seed that fails or crashes, and print one line for each\n"
@@ -107,6 +108,8 @@ bool parse(int argc, char** argv, Arguments& arguments) {
       arguments.overrides.mistakes = true;
     } else if (name == "--back-end") {
       arguments.overrides.back_end = true;
+    } else if (name == "--readers") {
+      arguments.overrides.readers = true;
     } else if (name == "--list-changes") {
       arguments.overrides.list_changes = true;
     } else if (name == "--partitions") {
@@ -139,6 +142,7 @@ std::string again(std::uint64_t seed, const inkmesh::sim::Overrides& overrides) 
   if (overrides.partitions) command += " --partitions";
   if (overrides.mistakes) command += " --mistakes";
   if (overrides.back_end) command += " --back-end";
+  if (overrides.readers) command += " --readers";
   if (overrides.list_changes) command += " --list-changes";
   return command;
 }

@@ -303,6 +303,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes || (overrides.mistakes && seed % 2 == 0));
   draw_mistakes(Random(seed ^ kMistakesStream), options, overrides.mistakes);
   options.has_back_end = overrides.back_end;
+  options.has_readers = overrides.readers;
   Random production(seed ^ kKeysStream);
   options.has_keys = production.chance(750);
   draw_set_back(production, options);
@@ -437,6 +438,7 @@ std::string describe(const Options& options) {
   if (options.list_change == ListChange::leave && options.retired_returns) out << " retired-returns";
   if (options.has_other_cluster) out << " other-cluster";
   if (options.has_back_end) out << " back-end";
+  if (options.has_readers) out << " readers";
   if (options.list_change == ListChange::copies) {
     out << " becomes replicas " << options.next_replicas << ", ack " << options.next_ack;
   }

@@ -103,6 +103,7 @@ struct Options {
   bool retired_returns = false;    ///< a node that was switched off boots again, with its disk and the old file
   bool has_other_cluster = false;  ///< see other_cluster.h
   bool has_back_end = false;       ///< see back_end.h
+  bool has_readers = false;        ///< some subscribers are event streams, and some start at the newest strokes
   unsigned changed_nodes = 1;      ///< that join or leave. Several only by reload
   unsigned next_replicas = 2;      ///< with ListChange::copies
   unsigned next_ack = 2;
@@ -133,6 +134,8 @@ struct Overrides {
   bool mistakes = false;
   /// In each run a back end follows the change feed.
   bool back_end = false;
+  /// See Options::has_readers.
+  bool readers = false;
 };
 Options draw_options(std::uint64_t seed, const Overrides& overrides = {});
 

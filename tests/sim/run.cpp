@@ -8,6 +8,7 @@
 #include "faults.h"
 #include "list_change.h"
 #include "model/removal_marks.h"
+#include "newest_readers.h"
 #include "other_cluster.h"
 #include "permanent_removals.h"
 #include "world.h"
@@ -51,6 +52,8 @@ class Work {
       at_random([this] { ask_presence(); });
     for (std::size_t i = 0; i < world.size(); ++i)
       at_random([this] { change_free_memory(); });
+    for (unsigned i = 0; options.has_readers && i < options.clients; ++i)
+      at_random([this, i] { add_stream(i); });
   }
 
  private:
@@ -75,17 +78,30 @@ class Work {
     });
   }
 
+  void add_stream(unsigned index) {
+    SimClient& stream =
+        world_.client("s" + std::to_string(index + 1), static_cast<NodeIndex>(random_.below(world_.size())));
+    stream.set_stream();
+    if (index < world_.options().slow_readers) stream.set_us_per_kib(world_.options().slow_us_per_kib);
+    stream.subscribe(random_.pick(channels_), beginning());
+  }
+
   StartAt beginning() {
     const std::uint64_t kind = random_.below(10);
     if (kind == 0) return StartAt{StartAt::Kind::live, {}, 0};
     // A time near the start of the run, on the simulated wall clocks.
     if (kind == 1) return StartAt{StartAt::Kind::since, {}, 1'763'890'000'000'000 + random_.below(8'000'000)};
     if (kind == 2) return StartAt{StartAt::Kind::cursor, {}, 0};
+    if (kind >= 6 && world_.options().has_readers) return newest(random_.below(12));
     return StartAt{};
   }
 
   SimClient* any_client() {
-    return world_.clients().empty() ? nullptr : random_.pick(world_.clients()).get();
+    std::vector<SimClient*> clients;
+    for (const auto& client : world_.clients()) {
+      if (!client->is_stream()) clients.push_back(client.get());
+    }
+    return clients.empty() ? nullptr : random_.pick(clients);
   }
 
   void publish() {
@@ -281,7 +297,7 @@ void check_promptness(World& world) {
   const std::size_t every = 1 + (clients.size() - 1) / kPromptAuthorsMax;
   for (std::size_t i = 0; i < clients.size(); i += every) {
     for (const auto& [channel, subscription] : clients[i]->subscriptions()) {
-      if (subscription.wanted) clients[i]->publish(channel);
+      if (subscription.wanted && !clients[i]->is_stream()) clients[i]->publish(channel);
     }
   }
   for (const auto& person : world.people())
@@ -348,6 +364,7 @@ Result run(const Options& options, bool record) {
       world.check_left_over();
       check_presence(world);
       world.check_history();
+      if (options.has_readers) check_newest_readers(world, world.random().split());
     }
   }
   result.violation = world.checker().first_violation();

@@ -16,8 +16,8 @@ struct HasConn<T, std::void_t<decltype(T::conn)>> : std::true_type {};
 
 }  // namespace
 
-ConnId Server::open(ServerUser& user, std::uint64_t session) {
-  const ConnId conn = (ConnId{random_.below(2)} << kConnShardShift) | ++last_conn_;
+ConnId Server::open(ServerUser& user, std::uint64_t session, ConnKind kind) {
+  const ConnId conn = conn_as(kind, (ConnId{random_.below(2)} << kConnShardShift) | ++last_conn_);
   conns_.emplace(conn, Conn{&user, session, agenda_.now(), 0});
   feed_(ConnOpened{conn, user.name()});
   return conn;
@@ -57,7 +57,10 @@ bool Server::deliver(const Effect& effect) {
   return std::visit(
       [&](const auto& value) {
         using T = std::decay_t<decltype(value)>;
-        if constexpr (std::is_same_v<T, DeliverStrokes> || std::is_same_v<T, DeliverSignals>) {
+        if constexpr (std::is_same_v<T, DeliverStrokes>) {
+          send_all(value.to, std::make_shared<const Effect>(value), value.credit_bytes, value.id_bytes);
+          return true;
+        } else if constexpr (std::is_same_v<T, DeliverSignals>) {
           send_all(value.to, std::make_shared<const Effect>(value), value.credit_bytes);
           return true;
         } else if constexpr (std::is_same_v<T, SendPresence>) {
@@ -76,9 +79,9 @@ bool Server::deliver(const Effect& effect) {
       effect);
 }
 
-void Server::send_all(const Recipients& to, const EffectPtr& effect, std::size_t cost) {
+void Server::send_all(const Recipients& to, const EffectPtr& effect, std::size_t cost, std::size_t id_cost) {
   for (const ConnId conn : *to)
-    send(conn, effect, cost);
+    send(conn, effect, cost + (is_stream(conn) ? id_cost : 0));
 }
 
 void Server::send(ConnId conn, const EffectPtr& effect, std::size_t cost) {
@@ -117,8 +120,10 @@ void Server::send(ConnId id, std::size_t cost, HandOver hand_over) {
 
 const ClientName* Server::client(std::uint64_t number) const {
   for (const ConnId shard : {ConnId{0}, ConnId{1} << kConnShardShift}) {
-    const auto found = conns_.find(shard | number);
-    if (found != conns_.end()) return &found->second.user->name();
+    for (const ConnId conn : {shard | number, conn_as(ConnKind::stream, shard | number)}) {
+      const auto found = conns_.find(conn);
+      if (found != conns_.end()) return &found->second.user->name();
+    }
   }
   return nullptr;
 }

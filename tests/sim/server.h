@@ -37,7 +37,7 @@ class Server {
       : agenda_(agenda), random_(random), options_(options), feed_(std::move(feed)) {}
 
   /// The user must outlive the world.
-  ConnId open(ServerUser& user, std::uint64_t session);
+  ConnId open(ServerUser& user, std::uint64_t session, ConnKind kind = ConnKind::text);
   /// Does nothing when the connection is closed already.
   void close(ConnId conn);
   /// The node closes the connection, and tells the client.
@@ -91,7 +91,8 @@ class Server {
   template <typename HandOver>
   void send(ConnId conn, std::size_t cost, HandOver hand_over);
   void send(ConnId conn, const EffectPtr& effect, std::size_t cost);
-  void send_all(const Recipients& to, const EffectPtr& effect, std::size_t cost);
+  /// `id_cost`: what event streams pay in addition.
+  void send_all(const Recipients& to, const EffectPtr& effect, std::size_t cost, std::size_t id_cost = 0);
 
   Agenda& agenda_;
   Random random_;

@@ -49,7 +49,7 @@ void SimClient::connect() {
     if (session != session_ || state_ != State::connecting) return;
     SimNode& node = *wiring_.nodes[node_];
     if (node.up() && node.server().takes_clients()) {
-      opened(node.server().open(*this, session_));
+      opened(node.server().open(*this, session_, is_stream_ ? ConnKind::stream : ConnKind::text));
       return;
     }
     if (!stay_) node_ = static_cast<NodeIndex>((node_ + 1) % wiring_.nodes.size());
@@ -146,6 +146,12 @@ void SimClient::send_subscribe(const Channel& channel, Subscription& subscriptio
   StartAt start = subscription.from;
   if (subscription.ever) start = StartAt{StartAt::Kind::cursor, subscription.seen, 0};
   subscription.asked = start.cursor;
+  if (start.kind == StartAt::Kind::last) {
+    subscription.at_node = {};
+    for (const StoredHead& head : wiring_.nodes[node_]->store().heads()) {
+      if (head.channel == channel) subscription.at_node.set(head.origin, head.seq);
+    }
+  }
   requests_[last_request_] = Request{channel, 0};
   send(Subscribe{conn_, last_request_, channel, start});
 }
@@ -175,6 +181,7 @@ void SimClient::on(const SendSubscribed& subscribed) {
   if (subscribed.mode == Mode::full && !subscribed.cursor.empty()) {
     violation(subscribed.channel, "full begins at " + sim::describe(subscribed.cursor));
   }
+  if (!subscription.ever) subscription.start = subscribed.cursor;
   subscription.answered = true;
   subscription.ever = true;
   subscription.seen = subscribed.cursor;
@@ -214,6 +221,10 @@ void SimClient::on(const DeliverStrokes& deliver) {
     // The previous subscription may go on until the next one is answered.
     if (subscription.overlaps) return;
     return violation(channel, "strokes before subscribed");
+  }
+  if (is_stream_ && (deliver.cursor == nullptr || *deliver.cursor != subscription.seen)) {
+    violation(channel, "its event ids continue from " + (deliver.cursor ? sim::describe(*deliver.cursor) : "nothing") +
+                           ", its cursor is " + sim::describe(subscription.seen));
   }
   for (const StrokePtr& stroke : deliver.strokes) {
     const Seq seen = subscription.seen.at(stroke->origin);
@@ -385,7 +396,7 @@ void SimClient::signal(const Channel& channel) {
 }
 
 void SimClient::ask_presence(const Channel& channel) {
-  if (state_ == State::open) send(PresenceRequest{conn_, ++last_request_, channel});
+  if (state_ == State::open && !is_stream_) send(PresenceRequest{conn_, ++last_request_, channel});
 }
 
 void SimClient::on(const SendPresence& presence) {

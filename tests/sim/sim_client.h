@@ -63,6 +63,10 @@ class SimClient : public ServerUser {
   void set_stay(bool stay) {
     stay_ = stay;
   }
+  /// Its connections are event streams. It may then only subscribe, to one channel.
+  void set_stream() {
+    is_stream_ = true;
+  }
 
   // ---- state --------------------------------------------------------------------------------------------------------
 
@@ -76,7 +80,9 @@ class SimClient : public ServerUser {
     bool overlaps = false;  ///< strokes of an earlier subscription on this connection may still arrive
     RequestId request = 0;  ///< 0: none on this connection
     Cursor seen;
-    Cursor asked;                    ///< the cursor that was sent last
+    Cursor start;    ///< of the first answer
+    Cursor at_node;  ///< with StartAt::Kind::last: what the node had stored when it got the first request
+    Cursor asked;    ///< the cursor that was sent last
     std::vector<StrokePtr> strokes;  ///< gaps too
     RangeSet removed;                ///< what the strokes and gaps have named
     using PresentClients = std::set<std::pair<ClientName, NodeId>>;
@@ -113,6 +119,9 @@ class SimClient : public ServerUser {
   }
   ConnId conn() const {
     return conn_;
+  }
+  bool is_stream() const {
+    return is_stream_;
   }
   bool connected() const {
     return state_ == State::open;
@@ -195,6 +204,7 @@ class SimClient : public ServerUser {
   Random random_;
   NodeIndex node_;
   bool stay_ = false;
+  bool is_stream_ = false;
   SimUs us_per_kib_ = 0;
   State state_ = State::idle;
   std::uint64_t session_ = 0;

@@ -334,7 +334,7 @@ void SimNode::take_turn() {
     } else if (const auto* request = std::get_if<DeleteChannel>(&event)) {
       publishing_[{request->conn, request->id}] = {};
     } else if (const auto* subscribe = std::get_if<Subscribe>(&event)) {
-      const bool whole = subscribe->start.kind == StartAt::Kind::full || subscribe->start.kind == StartAt::Kind::cursor;
+      const bool whole = subscribe->start.kind != StartAt::Kind::since && subscribe->start.kind != StartAt::Kind::live;
       openings_[{subscribe->conn, subscribe->channel}] = Opening{wiring_.agenda.now(), whole};
     } else if (const auto* ask = std::get_if<HistoryRequest>(&event)) {
       openings_[{ask->conn, ask->channel}] = Opening{wiring_.agenda.now(), ask->start.kind != StartAt::Kind::since};

@@ -506,7 +506,8 @@ void World::check_presence() {
   std::map<Channel, SimClient::Subscription::PresentClients> present;
   for (const auto& client : clients_) {
     for (const auto& [channel, subscription] : client->subscriptions()) {
-      if (subscription.wanted) present[channel].emplace(client->name(), nodes_[client->node()]->id());
+      if (subscription.wanted && !client->is_stream())
+        present[channel].emplace(client->name(), nodes_[client->node()]->id());
     }
   }
   std::set<std::pair<Channel, const void*>> checked;  // lists that several clients share
