@@ -169,6 +169,18 @@ export class EventStream {
     });
   }
 
+  /**
+   * Passes each event to `take`, and returns `ended`. It has no time limit.
+   * @param {(event: StreamEvent) => void} take
+   */
+  async each(take) {
+    for (let taken = 0; ;) {
+      while (taken < this.events.length) take(this.events[taken++]);
+      if (this.#isOver) return this.ended;
+      await this.#change();
+    }
+  }
+
   /** Waits until at least `count` entries have arrived, and returns all. @param {number} count */
   async strokes(count) {
     await this.#until(`${count} strokes`, () => this.entries.length >= count);
@@ -182,6 +194,10 @@ export class EventStream {
 
   close() {
     this.socket.destroy();
+  }
+
+  #change() {
+    return new Promise((resolve) => this.#waiting.add(() => resolve(undefined)));
   }
 
   #wake() {
@@ -203,7 +219,7 @@ export class EventStream {
         const found = probe();
         if (found) return found;
         if (wasOver) throw new Error(`${how} with status ${this.status} before ${what}: ${this.body || this.events.at(-1)?.text.slice(0, 300)}`);
-        await new Promise((resolve) => this.#waiting.add(() => resolve(undefined)));
+        await this.#change();
       }
     };
     return within(PATIENCE_MS * patience, wait(), `still waiting for ${what}`);
