@@ -83,7 +83,7 @@ export const PUBLISH = {
 export const HISTORY = {
   call: 'history()',
   options: { cursor: TABLE, partial: FLAG },
-  ambiguous: [...RANGE, 'removed'],
+  ambiguous: [...RANGE, 'last', 'removed'],
   ignored: [...DEADLINES, 'limit'],
 };
 

@@ -178,7 +178,7 @@ var PUBLISH = {
 var HISTORY = {
   call: "history()",
   options: { cursor: TABLE, partial: FLAG },
-  ambiguous: [...RANGE, "removed"],
+  ambiguous: [...RANGE, "last", "removed"],
   ignored: [...DEADLINES, "limit"]
 };
 var DOCUMENT = {
