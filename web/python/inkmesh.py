@@ -2,8 +2,10 @@
 
     mesh = inkmesh.Client(["http://10.0.0.7:8081", "http://10.0.0.8:8081"], secret=open("token.secret").read())
     mesh.publish("drawing_7", {"text": "Hello"})
+    for event in mesh.events("drawing_7"):
+        print(event.stroke)
 
-docs/apps/back_ends.md in inkmesh's repository has the guide. MIT license.
+docs/apps/back_ends.md and events.md in inkmesh's repository have the guide. MIT license.
 """
 
 from __future__ import annotations
@@ -19,6 +21,7 @@ import hashlib
 import hmac
 import http.client
 import inspect
+import itertools
 import json
 import logging
 import math
@@ -31,9 +34,9 @@ import ssl
 import threading
 import time
 import urllib.parse
-from typing import Any, Callable, ContextManager, Iterable, Iterator, Protocol
+from typing import Any, Callable, ContextManager, Generator, Iterable, Iterator, Protocol
 
-__all__ = ["Client", "Document", "Error", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
+__all__ = ["Client", "Document", "Error", "Event", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
 
 _log = logging.getLogger("inkmesh")
 
@@ -44,6 +47,10 @@ _ROWS_AT_ONCE = 200
 _WORK_SLICE_S = 2  # then the feed has its turn
 _PAUSE_MAX_S = 300
 _AVOID_S = 60  # a node that let a request time out, while others are left
+_STREAM_SILENCE_S = 12  # the shortest timeout of a stream, because nodes send a comment every 8 s
+_POLL_WAIT_S = 1  # a proxy that holds a response back does not pause for so long within it
+_LINE_BYTES_MAX = 2 << 20  # of a stream. The longest lines have a whole cursor
+_STATUS_OF_CODE = {"unauthorized": 401, "forbidden": 403, "deleted": 410, "rate_limited": 429}  # for errors within a stream
 _TOKEN_BYTES_MAX = 8192
 _YEAR_S = 366 * 86_400
 _YEAR_1971_S = 31_536_000  # a duration that is taken for a time is in 1970
@@ -120,6 +127,20 @@ class Document:
     complete: bool
 
 
+@dataclasses.dataclass(frozen=True)
+class Event:
+    """What events() yields.
+
+    stroke    the next entry of the log: a stroke, a removal or a gap. None: the reader has caught up, and new strokes follow
+    cursor    the position right after this event. Pass it to events() or history() to continue there
+    complete  the reader has caught up, and enough nodes have answered that no acknowledged stroke was missing then
+    """
+
+    stroke: dict[str, Any] | None
+    cursor: dict[str, int]
+    complete: bool
+
+
 def channel_of_room(room: str) -> str:
     """The `channel` that lists and the feed give a document. For a long name it is all that they have."""
     name = room.encode()
@@ -173,6 +194,13 @@ def _duration(name: str, value: Any, default_s: float, max_s: float = _YEAR_S) -
     if math.isnan(seconds) and value not in (None, ""):
         _warn_once(f"{name} is ignored, because it is not a number of seconds")
     return default_s if math.isnan(seconds) else min(max(seconds, 0), max_s)
+
+
+def _whole(name: str, value: Any, expected: str) -> int | None:
+    if value is None or value is False or value == "":
+        return None
+    _check(name, value is not True and 0 <= _number(value) < 2**53, expected)
+    return int(_number(value))
 
 
 def _name(name: str, value: Any) -> Any:
@@ -270,6 +298,11 @@ def _incomplete() -> Error:
     return Error("incomplete", "nodes that may have more do not answer")
 
 
+def _is_final(error: Error) -> bool:
+    """True if every node would give this answer."""
+    return error.code != "bad_answer" and 400 <= error.status < 500 and error.status not in (408, 429)
+
+
 class _Nodes:
     """HTTP with failover. http.client, unlike urllib, gives the token neither to proxies of the environment nor to redirects."""
 
@@ -281,7 +314,7 @@ class _Nodes:
         self._urls = [urllib.parse.urlsplit(address) for address in addresses]
         _check("tls", tls is None or hasattr(tls, "wrap_socket") or all(url.scheme == "http" for url in self._urls),
                "an SSLContext, such as ssl.create_default_context(cafile=FILE)")
-        self._token, self._timeout_s, self._tls = token, timeout_s, tls
+        self._token, self.timeout_s, self._tls = token, timeout_s, tls
         self._current = 0
         self._avoid_until = [0.0] * len(self._urls)
         self._kept = threading.local()
@@ -293,6 +326,20 @@ class _Nodes:
         if getattr(self._kept, "owner", None):
             self._kept.connection.close()
             self._kept.owner = None
+
+    def connect(self, url: urllib.parse.SplitResult, timeout_s: float | None) -> http.client.HTTPConnection:
+        if url.scheme == "https":
+            return http.client.HTTPSConnection(url.netloc, timeout=timeout_s, context=self._tls)
+        return http.client.HTTPConnection(url.netloc, timeout=timeout_s)
+
+    def authorization(self) -> dict[str, str]:
+        token = self._token()
+        return {"Authorization": f"Bearer {token}"} if token else {}
+
+    def in_turn(self) -> list[urllib.parse.SplitResult]:
+        """All addresses, beginning with the node that answered last."""
+        first = self._current
+        return self._urls[first:] + self._urls[:first]
 
     def call(self, method: str, target: str, retry_s: float, read: Callable[[http.client.HTTPResponse, bytes], Any] = _object_of,
              body: Callable[[bool], Any] | None = None, headers: dict[str, str] | None = None) -> Any:
@@ -309,7 +356,7 @@ class _Nodes:
                     self._current = node
                     return answer
                 except Error as error:
-                    if error.code != "bad_answer" and 400 <= error.status < 500 and error.status not in (408, 429):
+                    if _is_final(error):
                         raise
                     failure, is_repeat = error, True
             if time.monotonic() + pause_s > deadline:
@@ -324,10 +371,8 @@ class _Nodes:
         was_open = getattr(self._kept, "owner", None) == owner
         if not was_open:
             self.close()
-            self._kept.connection = (http.client.HTTPSConnection(url.netloc, timeout=self._timeout_s, context=self._tls)
-                                     if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=self._timeout_s))
-        token = self._token()
-        sent = {**headers, **({"Authorization": f"Bearer {token}"} if token else {})}
+            self._kept.connection = self.connect(url, self.timeout_s)
+        sent = {**headers, **self.authorization()}
         # Half of a surrogate pair has no UTF-8, so it becomes an escape of JSON.
         content = _json(body(is_repeat)).encode(errors="backslashreplace") if body else None
         if content:
@@ -356,7 +401,7 @@ class Client:
     key_id     the `id` of that key
     audience   `auth.audience` of the cluster
     token      in place of `secret`: a token with `admin` on `*`, or a function that returns a valid one
-    timeout_s  how long a node may be silent
+    timeout_s  how long a node may be silent. events() allows at least 12 s, and 20 s in place of None
     retry_s    no further round of attempts begins after this time
     tls        for https with a certificate authority of your own
     """
@@ -444,6 +489,29 @@ class Client:
             cursor = page["cursor"]
             if not page["more"]:
                 return History(strokes, page["cursor"], page["version"], page["complete"])
+
+    def events(self, channel: str, *, cursor: dict[str, int] | None = None, since: datetime.datetime | int | None = None,
+               last: int | None = None, live: bool = False, stop: threading.Event | None = None) -> Generator[Event, None, None]:
+        """Follows a channel: its stored strokes, an Event without a stroke, and then new strokes. Each entry of the log comes once, in
+        the order of its origin, also across reconnects to other nodes. The Event without a stroke comes again after a reconnect, and
+        when `complete` turns true. The first next() connects, and close() disconnects.
+
+        cursor  continues after an Event or a History. Unless it is None, it overrides since, last and live
+        since   starts at this datetime, or at this `ts` in microseconds since 1970
+        last    starts at this number of the newest strokes that are not removed, up to 10,000
+        live    starts with new strokes
+        stop    set it, from any thread, to end the generator. That takes up to 8 s, or `timeout_s` at a silent node
+
+        Raises Error if the channel is deleted, if the nodes refuse the call, or if none has served it for `retry_s`."""
+        _check("stop", not stop or hasattr(stop, "is_set"), "a threading.Event")
+        since_us = round(since.timestamp() * 1e6) if isinstance(since, datetime.datetime) else since
+        start: dict[str, Any] = {"since": _whole("since", since_us, "a datetime or microseconds since 1970"),
+                                 "last": _whole("last", last, "a number of strokes"), "live": 1 if _flag("live", live) else None}
+        if sum(value is not None for value in start.values()) > 1:
+            raise ValueError("events() takes only one of since, last and live")
+        if cursor or isinstance(cursor, dict):  # the cursor of a channel that was empty is {}
+            start = {"cursor": dict(cursor) if isinstance(cursor, dict) else cursor}
+        return _Stream(self._nodes, f"/channels/{_part(channel)}/events", start, stop or threading.Event()).run(self._retry_s)
 
     def document(self, room: str, *, version: str | None = None, partial: bool = False) -> Document:
         """A document of Yjs. `version`: that of the caller's copy. With `partial`, an incomplete read is no Error."""
@@ -534,6 +602,121 @@ class Client:
         reader = _Reader(self, store, _name("prefix", prefix or ""), _callback("room_of", room_of),
                          _callback("on_error", on_error) or _log_failure, stop or threading.Event())
         reader.run(_flag("feed", feed), _flag("from_now", from_now), _flag("until_idle", until_idle), _duration("every_s", every_s, 1))
+
+
+# ---- the events of a channel ----------------------------------------------------------------------------------------------
+
+
+class _Stream:
+    """One call of events(), with a connection of its own.
+
+    A proxy that holds responses back looks like a frozen node. So each timeout switches to long polling, which works in both cases.
+    A poll whose first events arrive well before its end shows that nothing is held back, and switches to a stream again."""
+
+    def __init__(self, nodes: _Nodes, path: str, start: dict[str, Any], stop: threading.Event) -> None:
+        self._nodes, self._path, self._stop = nodes, path, stop
+        self._start = start  # the query of the next request. It has only the cursor once a node has named one
+        self._complete: bool | None = None  # None: not caught up since the last failure
+        self._polls = False
+        self._was_served = False  # the current connection has brought a stroke or `live`
+
+    def run(self, retry_s: float) -> Generator[Event, None, None]:
+        urls = self._nodes.in_turn()
+        deadline = time.monotonic() + retry_s
+        failures, was_unauthorized = 0, False  # since a node last served the stream
+        for url in itertools.cycle(urls):
+            polled, self._complete, self._was_served = self._polls, None, False
+            try:
+                yield from self._follow(url)
+                return
+            except Error as error:
+                if self._stop.is_set():
+                    return
+                if self._was_served:
+                    deadline, failures, was_unauthorized = time.monotonic() + retry_s, 0, False
+                elif polled or not self._polls:  # the first timeout does not count, so that a poll is always tried
+                    failures += 1
+                if error.code == "unauthorized" and not was_unauthorized:
+                    was_unauthorized = True  # the next request has a new token
+                elif _is_final(error) or (failures >= len(urls) and time.monotonic() >= deadline):
+                    raise
+                _log.info("%s continues at the next node after %s", self._path, error)
+            self._pause(failures // len(urls))
+
+    def _pause(self, rounds: int) -> None:
+        time.sleep(min(0.1 * 2 ** min(rounds, 5), 2) * random.uniform(0.5, 1))
+
+    def _follow(self, url: urllib.parse.SplitResult) -> Iterator[Event]:
+        """Reads from one node until it fails, which raises Error, or until `stop` is set."""
+        with contextlib.closing(self._nodes.connect(url, max(self._nodes.timeout_s or 20, _STREAM_SILENCE_S))) as connection:
+            while not self._stop.is_set():
+                is_poll, is_answered = self._polls, False
+                target = url.path.rstrip("/") + _target(self._path, **self._start, once=1 if is_poll else None)
+                with contextlib.closing(self._messages(connection, target, self._nodes.authorization())) as messages:
+                    for message in messages:
+                        is_answered = is_answered or message.get("type") in ("stroke", "strokes", "live")
+                        self._was_served = self._was_served or is_answered
+                        for event in self._take(message):
+                            if self._stop.is_set():
+                                return
+                            yield event
+                if not (is_poll and is_answered):
+                    raise Error("unreachable", f"{url.netloc}: the stream has ended")
+                self._pause(0)
+
+    def _messages(self, connection: http.client.HTTPConnection, target: str,
+                  headers: dict[str, str]) -> Generator[dict[str, Any], None, None]:
+        """Those of one response. An event counts only once its blank line has arrived."""
+        try:
+            connection.request("GET", target, headers={"Accept": "text/event-stream", **headers})
+            with connection.getresponse() as response:
+                _check_stream(response)
+                data, has_begun = b"", False
+                while not self._stop.is_set():
+                    asked_at = time.monotonic()
+                    line = response.readline(_LINE_BYTES_MAX)
+                    if has_begun and time.monotonic() - asked_at > _POLL_WAIT_S:
+                        self._polls = False
+                    if len(line) >= _LINE_BYTES_MAX:  # readline() can exceed its limit by one buffer
+                        raise Error("bad_answer", f"a line of the stream has more than {_LINE_BYTES_MAX} bytes", response.status)
+                    if not line:
+                        return
+                    if line.startswith(b"data:"):
+                        data = line[len(b"data:"):]
+                    elif data and line in (b"\n", b"\r\n"):
+                        yield _object_of(response, data)
+                        data, has_begun = b"", True
+        except (OSError, http.client.HTTPException) as error:
+            self._polls = self._polls or isinstance(error, (socket.timeout, TimeoutError))
+            raise Error("unreachable", f"{connection.host}:{connection.port}: {error!r}") from error
+
+    def _take(self, message: dict[str, Any]) -> Iterator[Event]:
+        kind = message.pop("type", None)
+        if kind == "subscribed":
+            self._start = {"cursor": message["cursor"]}
+        elif kind in ("stroke", "strokes"):
+            del message["channel"]
+            for stroke in message["strokes"] if kind == "strokes" else [message]:
+                self._start["cursor"][stroke["origin"]] = stroke["seq"]
+                yield Event(stroke, dict(self._start["cursor"]), bool(self._complete))
+        elif kind == "live" and self._complete not in (True, message["complete"]):  # with distant zones, each poll begins incomplete
+            self._complete = message["complete"]
+            yield Event(None, dict(self._start["cursor"]), message["complete"])
+        elif kind == "deleted":
+            raise Error("deleted", "the channel was deleted", 410)
+        elif kind == "goaway":
+            raise Error("unavailable", "the node is stopping or has a health problem", 503)
+        elif kind == "error":
+            raise Error(message["code"], message["message"], _STATUS_OF_CODE.get(message["code"], 503))
+
+
+def _check_stream(response: http.client.HTTPResponse) -> None:
+    if response.status == 404:  # retried like any bad answer, because a load balancer may also have newer nodes
+        raise Error("bad_answer", "there are no events at this address: they need release 0.5.0", 404)
+    if response.status != 200:
+        _object_of(response, response.read(_LINE_BYTES_MAX))
+    if response.headers.get_content_type() != "text/event-stream":
+        raise Error("bad_answer", f"the answer with status {response.status} is not an event stream", response.status)
 
 
 # ---- the reader of the feed -----------------------------------------------------------------------------------------------

@@ -30,9 +30,11 @@ async function compare(test, library, templates, releases) {
 
     const unknown = [today, ...released].flatMap(({ names }) => names).filter((name) => !new RegExp(`${name.startsWith('.') ? '\\' : '\\b'}${name}\\b`).test(sources));
     assert.deepEqual([...new Set(unknown)], [], 'no call of the test uses these public names');
-    for (const [i, { seed, source, isUsual }] of calls.entries()) {
+    for (const [i, { template, seed, source, isUsual }] of calls.entries()) {
       // A mistake in the test would fail on all sides, and so compare nothing.
-      if (isUsual) assert.ok(released.some(({ outcomes }) => !outcomes[i].error), `${source}: ${released.at(-1).outcomes[i].error}`);
+      // `isNew`: no kept release has the call yet.
+      if (template.isNew) assert.equal(today.outcomes[i].error, undefined, source);
+      else if (isUsual) assert.ok(released.some(({ outcomes }) => !outcomes[i].error), `${source}: ${released.at(-1).outcomes[i].error}`);
       for (const [side, { outcomes }] of released.entries()) {
         comparison.add({ release: sides[side + 1].name, seed, call: source.replace(/\s+/g, ' '), released: outcomes[i], today: today.outcomes[i] });
       }

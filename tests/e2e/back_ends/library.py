@@ -1,6 +1,8 @@
 """Makes the calls of inkmesh.py that libraries.mjs sends, one JSON line each, and each in a thread of its own."""
 
 import base64
+import datetime
+import itertools
 import json
 import ssl
 import sys
@@ -36,9 +38,16 @@ settings = json.loads(sys.argv[1])
 store = Copies(settings.pop('store'), 'CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, copy TEXT)')
 if 'ca' in settings:
     settings['tls'] = ssl.create_default_context(cadata=settings.pop('ca'))
+if 'tokens' in settings:  # one for each request, and then the last one again
+    tokens = settings.pop('tokens')
+    settings['token'] = itertools.chain(tokens, itertools.repeat(tokens[-1])).__next__
+for name, value in settings.pop('constants', {}).items():  # shorter times
+    assert hasattr(inkmesh, name), name
+    setattr(inkmesh, name, value)
 client = inkmesh.Client(**settings)
 errors: list[str] = []
 output = threading.Lock()
+streams: dict[str, tuple[Any, threading.Event]] = {}
 
 
 def copies() -> dict[str, Any]:
@@ -51,7 +60,27 @@ def follow(rooms: tuple[str, ...] = (), **options: Any) -> None:
                   on_error=lambda error, row: errors.append(f'{row.channel if row else "feed"} {getattr(error, "code", "own")}'))
 
 
-OWN: dict[str, Any] = {'copies': copies, 'follow': follow, 'errors': lambda: errors,
+def events(name: str, channel: str, since_iso: str = '', **start: Any) -> None:
+    """Keeps the generator under a name. The calls that use it run in other threads."""
+    stop = threading.Event()
+    if since_iso:
+        start['since'] = datetime.datetime.fromisoformat(since_iso)
+    streams[name] = client.events(channel, stop=stop, **start), stop
+
+
+def take(name: str, strokes: int = 0) -> list[dict[str, Any]]:
+    """The events up to this number of strokes, or else up to one that is complete and has no stroke."""
+    taken = []
+    for event in streams[name][0]:
+        taken.append({**vars(event), 'cursor': dict(event.cursor)})
+        event.cursor.clear()  # it is the caller's own
+        if sum(one['stroke'] is not None for one in taken) == strokes if strokes else event.complete and not event.stroke:
+            break
+    return taken
+
+
+OWN: dict[str, Any] = {'copies': copies, 'follow': follow, 'errors': lambda: errors, 'events': events, 'take': take,
+                       'close_events': lambda name: streams[name][0].close(), 'stop_events': lambda name: streams[name][1].set(),
                        'add_changes': lambda changes: inkmesh.add_changes(store, changes)}
 
 

@@ -80,6 +80,12 @@ const REFUSED = [
   [/JSON/, "mesh.publish('a', 1, removes={'o': {(1, 1)}})", "mesh.publish('a', 1, { removes: new Map([['o', [[1, 1]]]]) })"],
   [/channel or room must/, 'mesh.history(7)', 'mesh.history(7)'],
   [/since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1, limit: 5 })"],
+  [/last/, "mesh.history('a', last=5)", "mesh.history('a', { last: 5 })"],
+  [/^last must/, "mesh.events('a', last=True)"],
+  [/^last must/, "mesh.events('a', last=-1)"],
+  [/^since must/, "mesh.events('a', since=secret)"],
+  [/only one of/, "mesh.events('a', last=0, live=True)"],
+  [/^stop must/, "mesh.events('a', stop=60)"],
   [/positional|as \{ cursor/, "mesh.history('a', {'ws1~a': 1})", "mesh.history('a', { 'ws1~a': 1 })"],
   [/^prefix must/, "list(mesh.documents(('a', 'b')))", "mesh.documents({ prefix: 'a' }).next()"],
   [/after/, "mesh.channels('a', after='b')", "mesh.channels('a', { after: 'b' })"],
@@ -150,8 +156,9 @@ async function evaluate(test, language, calls) {
 for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
   describe(language, () => {
     it('names each mistake, shows no secret, and sends nothing', async (test) => {
-      const { results, sent } = await evaluate(test, language, REFUSED.map((row) => row[column]));
-      for (const [i, row] of REFUSED.entries()) {
+      const rows = REFUSED.filter((row) => row[column]);
+      const { results, sent } = await evaluate(test, language, rows.map((row) => row[column]));
+      for (const [i, row] of rows.entries()) {
         assert.match(results[i].error ?? '', row[0], `${row[column]}: ${results[i].error}`);
         assert.doesNotMatch(results[i].logged, /hush/, row[column]);
       }
@@ -186,7 +193,7 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
 }
 
 it("JavaScript is silent about the application's own records, and the arguments of map()", async (test) => {
-  const row = "{ id: 7, channel: 'a', room: 'a', user: 'u', ts: 1, type: 'note', data: 1, version: 3, limit: 5, timeout: 9, since: 2020, ttl: 1 }";
+  const row = "{ id: 7, channel: 'a', room: 'a', user: 'u', ts: 1, type: 'note', data: 1, version: 3, limit: 5, timeout: 9, since: 2020, last: 4, ttl: 1 }";
   const { results, stderr } = await evaluate(test, 'JavaScript', [
     `new Client(url, { ...${row}, secret })`, `mesh.publish('a', 1, ${row})`, `mesh.history('a', ${row})`, `mesh.connections(${row})`,
     `mesh.revoke({ ...${row}, sub: 'u', until: 2e12, before: 1e12 })`, `mesh.delete(${row})`, `mesh.delete('a', ${row})`,

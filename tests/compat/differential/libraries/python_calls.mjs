@@ -60,6 +60,11 @@ export const PYTHON_CALLS = [
     },
   },
   {
+    source: "(lambda event: [isinstance(event, Event), event.stroke is None])(next(closing(mesh.events('team:1', $start))))",
+    isNew: true,
+    parts: { start: ['cursor=None', 'cursor=cursor', 'cursor=json.dumps(cursor)', 'cursor={}, live=True', 'last=1', "last='0'", 'since=datetime(2020, 1, 1)', "live='1'"] },
+  },
+  {
     source: "mesh.document('plan', version=$version, partial=$partial)",
     parts: {
       version: ['None', 'version', 'Text(version)', 'version.encode()', `f'W/"{version}"'`, `f'"{version}"'`, '3', "'1.2-beta'", 'UUID(int=1)', 'False', "''"],
