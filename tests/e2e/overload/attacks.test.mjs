@@ -1,15 +1,20 @@
 // Invalid and hostile frames, requests and handshakes. Each one gets an error or a close, and the node keeps working.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Canary } from '../support/canary.mjs';
+import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { PATIENCE_MS, sleep } from '../support/process.mjs';
+import { EventStream } from '../support/events.mjs';
+import { PATIENCE_MS, sleep, until } from '../support/process.mjs';
+import { eventsRequest } from '../support/stream_floods.mjs';
 
 const IDLE_MS = 5_000;
+const CONNECTIONS = { connections: 20, connections_per_address: 12 };
 
 let cluster;
-/** A node that disconnects silent clients soon. */
+/** A node that disconnects silent clients soon, and takes few. */
 let impatient;
 let port;
 let canary;
@@ -17,7 +22,7 @@ let pid;
 
 before(async () => {
   cluster = await Cluster.start({ nodes: 2 });
-  impatient = await Cluster.start({ nodes: 1, settings: { limits: { idle_ms: IDLE_MS } } });
+  impatient = await Cluster.start({ nodes: 1, settings: { limits: { idle_ms: IDLE_MS, ...CONNECTIONS } } });
   ({ port, pid } = cluster.nodes[0]);
   canary = await Canary.start(cluster.nodes[0], cluster.nodes[1]);
 });
@@ -208,6 +213,10 @@ describe('invalid HTTP requests are refused', () => {
     'NULs': Buffer.alloc(20_000),
     'a request line of 100,000 bytes': `GET /${'x'.repeat(100_000)} HTTP/1.1\r\nHost: x\r\n\r\n`,
     'a header of 100,000 bytes': get('/healthz', `X: ${'y'.repeat(100_000)}\r\n`),
+    'a Last-Event-ID of 600,000 bytes': eventsRequest('c', '', `{${'"a~1":1,'.repeat(75_000)}"a~1":1}`),
+    'two long Last-Event-IDs': get('/channels/c/events', `Last-Event-ID: {${'"a~1":1,'.repeat(50_000)}"a~1":1}\r\n`.repeat(2)),
+    'a Last-Event-ID of brackets, 90,000 deep': eventsRequest('c', '', '['.repeat(90_000)),
+    'a long Last-Event-ID on another route': get('/healthz', `Last-Event-ID: ${'y'.repeat(600_000)}\r\n`),
     '20,000 headers': get('/healthz', 'X-A: b\r\n'.repeat(20_000)),
     'an unknown method': 'BREW / HTTP/1.1\r\nHost: x\r\n\r\n',
     'a body of 10 GB, announced': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 10737418240\r\n\r\n',
@@ -239,6 +248,44 @@ describe('invalid HTTP requests are refused', () => {
   });
 });
 
+/** At the impatient node. */
+const postStroke = (channel) => fetch(`${impatient.nodes[0].http}/channels/${channel}/strokes`,
+  { method: 'POST', body: '{"client":"ann","op":1,"data":1}' });
+
+it('event streams and waiting polls count as connections', async () => {
+  const { connections, connections_per_address: perAddress } = CONNECTIONS;
+  const opened = [];
+  let withPolls = true;
+  const open = async (from) => {
+    const raw = await Raw.connect(impatient.nodes[0].port, { from });
+    opened.push(raw);
+    await raw.write(eventsRequest('counted', `live=1&once=${withPolls ? opened.length % 2 : 0}`));
+    return raw.httpHead().then(({ status }) => status, () => 'closed');
+  };
+  for (let i = 0; i < perAddress; ++i) assert.equal(await open('127.0.0.2'), 200);
+  assert.equal(await open('127.0.0.2'), 'closed');
+  await assert.rejects(Raw.webSocket(impatient.nodes[0].port, { from: '127.0.0.2' }));
+  for (let i = perAddress; i < connections; ++i) assert.equal(await open('127.0.0.3'), 200);
+  assert.equal(await open('127.0.0.4'), 503);
+  await assert.rejects(Raw.webSocket(impatient.nodes[0].port, { from: '127.0.0.4' }), /503/);
+  for (const raw of opened.splice(0)) raw.destroy();
+  // An abandoned poll keeps its place until it has news.
+  await until('a stroke is posted', async () => (await postStroke('counted')).ok);
+  withPolls = false;
+  await until('all places are free again, but that of the post', async () => {
+    const statuses = await Promise.all(Array.from({ length: connections - 1 }, (_, i) => open(`127.0.0.${2 + (i % 2)}`)));
+    for (const raw of opened.splice(0)) raw.destroy();
+    return statuses.every((status) => status === 200);
+  });
+});
+
+/** Whether the node's end of a connection is open. A client that does not read cannot tell. */
+async function isOpenAtNode({ localPort, remotePort }) {
+  const address = (number) => `0100007F:${number.toString(16).toUpperCase().padStart(4, '0')}`;
+  const established = '01';
+  return (await readFile('/proc/net/tcp', 'utf8')).includes(`${address(remotePort)} ${address(localPort)} ${established} `);
+}
+
 describe('slow and silent clients', { concurrency: true }, () => {
   it('a connection without a request is closed', async () => {
     const raw = await Raw.connect(port);
@@ -251,6 +298,43 @@ describe('slow and silent clients', { concurrency: true }, () => {
     await raw.write('GET /healthz HTTP/1.1\r\nX-Slow: ');
     for (let sent = 0; sent < PATIENCE_MS / everyMs && await raw.write('y'); ++sent) await sleep(everyMs);
     assert.ok(raw.socket.destroyed);
+  });
+
+  it('so is one that sends a long Last-Event-ID too slowly', async () => {
+    const everyMs = 100;
+    const raw = await Raw.connect(port);
+    await raw.write(`GET /channels/c/events HTTP/1.1\r\nLast-Event-ID: {${'"a~1":1,'.repeat(2_500)}`);
+    for (let sent = 0; sent < PATIENCE_MS / everyMs && await raw.write(' '); ++sent) await sleep(everyMs);
+    assert.ok(raw.socket.destroyed);
+  });
+
+  it('a stream that takes nothing is closed after twice the idle time, but not a slow one or one without news', async () => {
+    const [node] = impatient.nodes;
+    const [strokes, data] = [80, 'x'.repeat(60_000)];
+    const author = new Client({ urls: [node.ws] });
+    await Promise.all(Array.from({ length: strokes }, () => author.publish('long', data)));
+    await author.close();
+    // The good streams are the older ones: they would be closed first.
+    const quiet = await EventStream.open(`${node.http}/channels/quiet/events`);
+    const slow = await EventStream.open(`${node.http}/channels/long/events`);
+    const throttle = (bytes) => {
+      slow.socket.pause();
+      setTimeout(() => slow.socket.resume(), bytes.length / 100); // 100 kB a second
+    };
+    slow.socket.on('data', throttle);
+    const begin = performance.now();
+    const deaf = await Raw.connect(node.port, { paused: true });
+    await deaf.write(eventsRequest('long'));
+    await until('the node has the connection', () => isOpenAtNode(deaf.socket));
+    await until('the node closes the stream', async () => !await isOpenAtNode(deaf.socket));
+    assert.ok(performance.now() - begin > 1.9 * IDLE_MS);
+    assert.ok(slow.entries.length < strokes, 'the slow stream was not behind');
+    slow.socket.off('data', throttle);
+    const received = await slow.strokes(strokes);
+    assert.deepEqual(received.map(({ seq }) => seq), Array.from({ length: strokes }, (_, i) => i + 1));
+    await postStroke('quiet');
+    await quiet.strokes(1);
+    for (const { socket } of [quiet, slow, deaf]) socket.destroy();
   });
 
   it('a client that answers no ping is disconnected after twice the idle time', async () => {

@@ -1,9 +1,10 @@
-// Twenty clients stop reading while many times their outbox is published. The node does not buffer for them, other clients are
-// served, and after the pause the twenty get every stroke once and in order. The workload `slow` of scripts/bench has the times.
+// Twenty WebSockets and event streams stop reading while many times their outbox is published. The node does not buffer for them, other
+// clients are served, and after the pause the twenty get every stroke once and in order. The workload `slow` of scripts/bench has the times.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Canary } from '../support/canary.mjs';
 import { Cluster } from '../support/cluster.mjs';
+import { EventStream, entriesOf } from '../support/events.mjs';
 import { sanitized, until, watchMemory } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 
@@ -22,20 +23,30 @@ before(async () => {
 after(() => cluster?.stop());
 
 /** Counts strokes without keeping them, and records the first one that is out of order. */
-async function openReader(url, name) {
-  const wire = await Wire.open(url, { hello: name });
-  const reader = { wire, seen: 0, position: {} };
+function take(reader, message) {
+  for (const stroke of entriesOf(message)) {
+    const due = (reader.position[stroke.origin] ?? 0) + 1;
+    if (stroke.seq !== due) reader.broken ??= `${reader.name}: ${stroke.origin} ${stroke.seq} came, ${due} was expected`;
+    reader.position[stroke.origin] = stroke.seq;
+    ++reader.seen;
+  }
+}
+
+async function openReader(node, name) {
+  const wire = await Wire.open(node.ws, { hello: name });
+  const reader = { name, socket: wire.socket, seen: 0, position: {}, isOpen: () => wire.closeCode === undefined, end: () => wire.terminate() };
   await wire.ask({ type: 'subscribe', id: 1, channel: CHANNEL });
   await wire.next('live');
-  wire.take = (bytes) => {
-    const message = JSON.parse(bytes.toString());
-    for (const stroke of message.type === 'stroke' ? [message] : message.strokes ?? []) {
-      const due = (reader.position[stroke.origin] ?? 0) + 1;
-      if (stroke.seq !== due) reader.broken ??= `${name}: ${stroke.origin} ${stroke.seq} came, ${due} was expected`;
-      reader.position[stroke.origin] = stroke.seq;
-      ++reader.seen;
-    }
-  };
+  wire.take = (bytes) => take(reader, JSON.parse(bytes.toString()));
+  return reader;
+}
+
+async function openStream(node, name) {
+  const stream = await EventStream.open(`${node.http}/channels/${CHANNEL}/events`);
+  const { socket } = stream;
+  const reader = { name, socket, seen: 0, position: {}, isOpen: () => !socket.destroyed, end: () => stream.close() };
+  await stream.next('live');
+  socket.on('data', () => stream.events.splice(0).forEach(({ message }) => take(reader, message)));
   return reader;
 }
 
@@ -62,9 +73,9 @@ async function drawAll(url) {
 it(`${READERS} paused readers, ${STROKES} strokes`, async () => {
   const [node, other] = cluster.nodes;
   const slow = [];
-  for (let i = 0; i < READERS; ++i) slow.push(await openReader(node.ws, `slow_${i}`));
-  const good = [await openReader(node.ws, 'good_here'), await openReader(other.ws, 'good_there')];
-  for (const { wire } of slow) wire.socket.pause();
+  for (let i = 0; i < READERS; ++i) slow.push(await (i % 2 ? openStream : openReader)(node, `slow_${i}`));
+  const good = [await openReader(node, 'good_here'), await openReader(other, 'good_there'), await openStream(node, 'good_stream')];
+  for (const { socket } of slow) socket.pause();
 
   const canary = await Canary.start(node, other);
   const memory = await watchMemory(node.pid);
@@ -76,12 +87,12 @@ it(`${READERS} paused readers, ${STROKES} strokes`, async () => {
   console.log(`memory +${stalled.grown.toFixed(0)} MiB`);
   assert.ok(Math.max(...held) < STROKES / 2, 'the readers did not stop');
   assert.ok(stalled.grown < GROWTH_MAX_MIB, `memory grew by ${stalled.grown.toFixed(0)} MiB`);
-  assert.ok(slow.every(({ wire }) => wire.closeCode === undefined), 'a slow reader was disconnected');
+  assert.ok(slow.every(({ isOpen }) => isOpen()), 'a slow reader was disconnected');
   await until('the metrics count the slow readers', async () =>
     (await node.metrics()).find(({ name }) => name === 'inkmesh_paused_subscriptions').value >= READERS);
 
   const catchUp = await watchMemory(node.pid);
-  for (const { wire } of slow) wire.socket.resume();
+  for (const { socket } of slow) socket.resume();
   await until('the slow readers have all strokes', () => slow.every(({ seen }) => seen >= STROKES));
   const caught = await catchUp.stop();
   for (const reader of [...slow, ...good]) {
@@ -90,5 +101,5 @@ it(`${READERS} paused readers, ${STROKES} strokes`, async () => {
     assert.deepEqual(Object.values(reader.position), [STROKES]);
   }
   assert.ok(caught.grown < GROWTH_MAX_MIB, `memory grew by ${caught.grown.toFixed(0)} MiB during the catch-up`);
-  for (const { wire } of [...slow, ...good]) wire.terminate();
+  for (const { end } of [...slow, ...good]) end();
 });

@@ -2,10 +2,12 @@
 //   node flooder.mjs KIND PORT SECONDS COUNT
 // Each kind has a fixed amount of work for its COUNT connections. When that is done and SECONDS have passed, the program prints one
 // line of JSON on its connections and ends. With 0 seconds it prints the line and goes on flooding until it is killed.
+// Event streams take part in some kinds: see stream_floods.mjs.
 // It is a separate process so that it does not slow down the normal clients.
 import { Raw, frame, opcode } from './attack.mjs';
 import { sleep } from './process.mjs';
 import { resetSocket } from './reset.mjs';
+import { streamFloods } from './stream_floods.mjs';
 import { yjsFloods } from './yjs_floods.mjs';
 
 const [kind, ...numbers] = process.argv.slice(2);
@@ -20,30 +22,31 @@ const ATTEMPTS = 5;
 const AT_ONCE = 50;
 
 const tally = { opened: 0, refused: 0, closed: 0, written: 0 };
+const streams = { opened: 0, refused: 0, closed: 0 };
 
-async function connect(open) {
+async function connect(open, counts = tally) {
   for (let attempt = 0; attempt < ATTEMPTS; ++attempt) {
     try {
       const raw = await open();
       raw.keep = false;
       raw.bytes = Buffer.alloc(0);
-      ++tally.opened;
-      raw.ended.then(() => ++tally.closed);
+      ++counts.opened;
+      raw.ended.then(() => ++counts.closed);
       return raw;
     } catch {
-      ++tally.refused;
+      ++counts.refused;
     }
   }
   return undefined;
 }
-const webSocket = (path = '/ws') => connect(() => Raw.webSocket(port, { from, path }));
+const webSocket = (path = '/ws', counts) => connect(() => Raw.webSocket(port, { from, path }), counts);
 const tcp = () => connect(() => Raw.connect(port, { from }));
 
-/** Opens `count` connections with `open(number)`, some at a time. */
-async function openAll(open = () => webSocket()) {
+/** Opens `wanted` connections with `open(number)`, some at a time. */
+async function openAll(open = () => webSocket(), wanted = count) {
   const opened = [];
-  for (let at = 0; at < count; at += AT_ONCE) {
-    opened.push(...await Promise.all(Array.from({ length: Math.min(AT_ONCE, count - at) }, (_, i) => open(at + i))));
+  for (let at = 0; at < wanted; at += AT_ONCE) {
+    opened.push(...await Promise.all(Array.from({ length: Math.min(AT_ONCE, wanted - at) }, (_, i) => open(at + i))));
   }
   return opened.filter(Boolean);
 }
@@ -258,8 +261,14 @@ const floods = {
   ...yjsFloods({ open: (path) => openAll((number) => webSocket(path(number))), pour, tell, askAndStopReading }),
 };
 
+const withStreams = streamFloods({
+  count, openAll, repeat, pour, tell, publish, longCursor,
+  tcp: () => connect(() => Raw.connect(port, { from }), streams),
+  client: () => webSocket('/ws', streams),
+});
+
 if (!floods[kind]) throw new Error(`no flood ${kind}; there are ${Object.keys(floods)}`);
 setInterval(() => {}, 60_000); // connections that read nothing do not keep the process running
-await Promise.all([floods[kind](), sleep(seconds * 1000)]);
-console.log(JSON.stringify({ kind, ...tally }));
+await Promise.all([floods[kind](), withStreams[kind]?.(), sleep(seconds * 1000)]);
+console.log(JSON.stringify({ kind, ...tally, streams }));
 if (seconds > 0) process.exit(0);
