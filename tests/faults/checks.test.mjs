@@ -6,10 +6,12 @@ import { FAULTS } from './faults.mjs';
 import { insist } from './merges.mjs';
 import { Operator, Stuck } from './operator.mjs';
 import { stillServed } from './procedures.mjs';
+import { Reader } from './reader.mjs';
 import { Ban } from './workloads/ban.mjs';
 import { Documents, agree, updateWith } from './workloads/documents.mjs';
 import { Feed, idOf } from './workloads/feed.mjs';
-import { Notes } from './workloads/notes.mjs';
+import { Notes, poll } from './workloads/notes.mjs';
+import { Readers } from './workloads/readers.mjs';
 import { Removals } from './workloads/removals.mjs';
 import { Revocations } from './workloads/revocations.mjs';
 
@@ -150,6 +152,62 @@ it('finds a revoked token that is accepted', async () => {
   assert.match(await attempt(node, 200), /this process has refused it/);
   assert.equal(await attempt(startNode({ startsWithResync: true }), 503), '');
   assert.match(await attempt(startNode({ startsWithResync: true }), 200), /before this process started/);
+});
+
+it('finds the same in the answer to a long poll', async () => {
+  const note = { channel: 'n', writes: [acknowledged()] };
+  const live = { type: 'live', complete: true };
+  const read = (...messages) => {
+    const block = (message) => `data: ${JSON.stringify(message)}\n${message.type === 'deleted' ? '' : 'id: {}\n'}\n`;
+    const call = async () => ({ status: 200, bytes: Buffer.from(messages.map(block).join('')) });
+    return found(new Notes(world).read({ ...startNode(), call }, note, poll));
+  };
+  assert.equal(await read({ type: 'stroke', data: 0 }, live), '');
+  assert.equal(await read({ ...live, complete: false }), '');
+  assert.match(await read(live), /promise 3/);
+  assert.match(await read({ type: 'deleted' }), /nobody has deleted it/);
+});
+
+/** A reader of the channel `c` with a mock EventSource. Its functions return the violations that an event causes. */
+function mockReader(test, { isBesideRelease = false } = {}) {
+  Object.assign(world, { readerUrls: ['https://balancer'], balancer: {} });
+  const source = { readyState: 2, close() {} };
+  const readers = Object.assign(new Readers(world), { isBesideRelease });
+  const reader = new Reader({ readers, name: 'r', channel: 'c', start: 0, open: () => source });
+  test.after(() => reader.end());
+  reader.on('message', (message) => checker.received(reader, message));
+  const receive = (message, id) =>
+    found(source.onmessage({ data: JSON.stringify({ channel: 'c', ...message }), lastEventId: JSON.stringify(id) }));
+  return { reader, receive, fail: (code) => found(source.onerror({ code })) };
+}
+
+it('finds a stream with a wrong id, one that resumes elsewhere, and one that is complete too early', async (test) => {
+  const { receive, fail } = mockReader(test);
+  const subscribed = (cursor) => receive({ type: 'subscribed', mode: 'delta', cursor }, cursor);
+  const live = () => receive({ type: 'live', cursor: { a: 1 }, complete: true }, { a: 1 });
+  assert.equal(await subscribed({ a: 1 }), '');
+  assert.match(await receive({ type: 'live', cursor: { a: 1 } }, { a: 2 }), /promise 2/);
+  checker.publishes.set('c ann 2', { ack: { channel: 'c', origin: 'a', seq: 2 }, write: acknowledged() });
+  assert.equal(await live(), '');
+  assert.equal(await fail(503), '');
+  assert.match(await subscribed({}), /came back with/);
+  assert.match(await live(), /2 was acknowledged before the request/);
+});
+
+it('finds a stream that is refused without a reason', async (test) => {
+  const unauthorized = { type: 'error', code: 'unauthorized' };
+  assert.match(await mockReader(test).fail(400), /refused: status 400/);
+  assert.match(await mockReader(test).fail(404), /refused: status 404/);
+  assert.equal(await mockReader(test, { isBesideRelease: true }).fail(404), '');
+  assert.match(await mockReader(test).fail(410), /ended as deleted/);
+  assert.match(await mockReader(test).receive({ type: 'deleted' }), /ended as deleted/);
+  assert.match(await mockReader(test).receive(unauthorized), /ended as revoked/);
+  const [revoked, withOldKey] = [mockReader(test), mockReader(test)];
+  revoked.reader.mayEndAs = 'revoked';
+  assert.equal(await revoked.receive(unauthorized), '');
+  world.access.signer = {};
+  assert.equal(await withOldKey.fail(401), '');
+  assert.deepEqual([revoked.reader.ending, withOldKey.reader.ending], ['revoked', undefined]);
 });
 
 it('finds changes and deletions that a complete feed lacks', async () => {

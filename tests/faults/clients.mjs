@@ -121,11 +121,11 @@ export class FaultChecker extends Checker {
     this.journal.note('stroke', { to: client.name, channel, origin: stroke.origin, seq: stroke.seq });
   }
 
-  /** The acknowledged strokes of a channel so far: a complete history that is requested later must have them. */
-  ackedSoFar(channel) {
+  /** The acknowledged strokes of a channel so far, or until the tick `asked`: a complete history that is requested later must have them. */
+  ackedSoFar(channel, asked = this.tick()) {
     const to = {};
     for (const { ack, write } of this.publishes.values()) {
-      if (ack?.channel === channel && this.isDue(write)) to[ack.origin] = Math.max(to[ack.origin] ?? 0, ack.seq);
+      if (ack?.channel === channel && this.isDue(write, asked)) to[ack.origin] = Math.max(to[ack.origin] ?? 0, ack.seq);
     }
     return to;
   }
@@ -149,7 +149,7 @@ export class FaultChecker extends Checker {
     super.live(client, message);
     this.journal.note('live', { client: client.name, channel: message.channel, complete: message.complete, at: client.welcome?.node });
     if (message.complete) this.complete(`${client.name} on ${message.channel} at ${client.welcome?.node}`, message.cursor,
-      client.ackedAtRequest.get(message.channel) ?? {});
+      client.ackedAtRequest(message.channel));
   }
 
   /** For each channel the strokes that any client has seen. */
@@ -257,7 +257,7 @@ export class Drawer extends RoamingClient {
   constructor({ channels, everyMs, bytes, ...options }) {
     super({ ...options, watch: options.world.checker, keepStrokes: false });
     Object.assign(this, { channels, everyMs, bytes });
-    this.ackedAtRequest = new Map(); // channel -> the acknowledged strokes at the time of the last subscribe
+    this.ackedAtSubscribe = new Map(); // channel -> the acknowledged strokes at the time of the last subscribe
     this.ackCount = 0;
     this.lastAckMs = Date.now();
     this.gapMs = 0; // the longest wait for an ack
@@ -290,8 +290,11 @@ export class Drawer extends RoamingClient {
   }
 
   sendSubscribe(subscription) {
-    this.ackedAtRequest.set(subscription.channel, this.checker.ackedSoFar(subscription.channel));
+    this.ackedAtSubscribe.set(subscription.channel, this.checker.ackedSoFar(subscription.channel));
     super.sendSubscribe(subscription);
+  }
+  ackedAtRequest(channel) {
+    return this.ackedAtSubscribe.get(channel) ?? {};
   }
 
   /** Its node goes down. Measures the time until the next ack from another one. */

@@ -60,7 +60,7 @@ export async function obstacleToLab() {
   if (process.getuid() !== 0) return 'it must run as root: it makes network namespaces and mounts';
   for (const [tool, debian] of [['ip', 'iproute2'], ['ss', 'iproute2'], ['tc', 'iproute2'], ['nft', 'nftables'],
     ['nsenter', 'util-linux'], ['mkfs.ext4', 'e2fsprogs'], ['losetup', 'mount'], ['python3', 'python3'], ['cc', 'gcc'],
-    ['haproxy', 'haproxy'], ['openssl', 'openssl']]) {
+    ['haproxy', 'haproxy'], ['nginx', 'nginx'], ['openssl', 'openssl']]) {
     if (!(process.env.PATH ?? '').split(':').some((folder) => existsSync(path.join(folder, tool)))) {
       return `${tool} is missing (Debian: ${debian})`;
     }

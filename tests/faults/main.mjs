@@ -165,6 +165,13 @@ function report(verdict, folder) {
     `${verdict.complete_answers} complete histories`);
   print(`  acknowledged: ${Object.entries(verdict.writes).map(([kind, count]) => `${count} ${kind}`).join(', ')}`);
   if (verdict.backups) print(`  backups: ${Object.entries(verdict.backups).map(([outcome, count]) => `${count} ${outcome}`).join(', ')}`);
+  for (const [kind, counts] of Object.entries(verdict.readers ?? {})) {
+    print(`  ${kind} readers: ${Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(', ')}`);
+  }
+  for (const counts of verdict.blocked_clients ?? []) {
+    const parts = Object.entries(counts).map(([transport, { acks, strokes }]) => `${acks} acks and ${strokes} strokes over ${transport}`);
+    print(`  a library client with blocked WebSockets: ${parts.join(', ')}`);
+  }
   const kinds = countKinds(verdict.evidence);
   print(`  faults: ${[...kinds].map(([kind, { times, withEffect }]) => `${kind} ${withEffect}/${times}`).join(', ')} (with effect/tried)`);
   for (const text of verdict.violations) print(`  BROKEN  ${text}`);

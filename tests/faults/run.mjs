@@ -5,6 +5,7 @@ import { unpackProgram } from '../compat/released.mjs';
 import { inkmesh } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
 import { Access } from './access.mjs';
+import { Chromium } from './chromium.mjs';
 import { FaultChecker, Drawer } from './clients.mjs';
 import { FAULTS } from './faults.mjs';
 import { Injector } from './injector.mjs';
@@ -21,6 +22,7 @@ import { Backups } from './workloads/backups.mjs';
 import { Documents } from './workloads/documents.mjs';
 import { Feed } from './workloads/feed.mjs';
 import { Notes } from './workloads/notes.mjs';
+import { Readers } from './workloads/readers.mjs';
 import { Removals } from './workloads/removals.mjs';
 import { Revocations } from './workloads/revocations.mjs';
 import { everywhere } from './workloads/workload.mjs';
@@ -95,8 +97,13 @@ export class Run {
   async runFaults() {
     const { world } = this;
     const random = new Random(this.seed ^ 0x10ad);
+    this.chromium = new Chromium();
+    await this.chromium.start(world);
+    this.readers = new Readers(world, new Random(this.seed ^ 0x55e), this.chromium);
+    world.readers = this.readers;
     const notes = new Notes(world, random);
-    this.workloads = [notes, new Feed(world, random, notes.notes), new Removals(world, random), new Documents(world, random)];
+    this.removals = new Removals(world, random);
+    this.workloads = [this.readers, notes, new Feed(world, random, notes.notes), this.removals, new Documents(world, random)];
     if (this.settings.tokens) this.workloads.push(new Revocations(world, random));
     this.backups = new Backups(world, new Random(this.seed ^ 0xbac));
     this.workloads.push(this.backups);
@@ -249,6 +256,8 @@ export class Run {
       procedures: this.procedures,
       writes: checker.writes,
       backups: this.backups?.outcomes,
+      readers: this.readers?.counts,
+      blocked_clients: this.removals?.blocked?.map(({ counts }) => counts),
       passed: checker.violations.length === 0,
       violations: checker.violations,
       published: checker.publishes.size,
@@ -294,6 +303,7 @@ export class Run {
   async #clear() {
     await this.preparing?.catch(() => {}); // go() reports the error; wait, because a half-finished setup cannot be removed
     await this.world?.stop();
+    await this.chromium?.stop();
     if (this.journal) {
       await writeTimeline(path.join(this.folder, 'timeline.html'), this);
       await this.journal.end();

@@ -53,7 +53,7 @@ it('computes percentiles', () => {
 function checkerWithClient() {
   const journal = { nowMs: 0, note() {}, published() {}, acked() {}, delivered() {} };
   const checker = new FaultChecker({ ack: 2, journal });
-  const client = { name: 'ann', connections: 1, ackedAtRequest: new Map(), welcome: { node: 'ws1' }, wanted: true };
+  const client = { name: 'ann', connections: 1, ackedAtRequest: () => ({}), welcome: { node: 'ws1' }, wanted: true };
   const stroke = (seq) => ({ type: 'stroke', channel: 'c', origin: 'ws1~a', seq, ts: seq, client: 'ann', op: seq, data: seq });
   const draw = (seq) => {
     checker.published(client, 'c', seq, String(seq));
@@ -66,7 +66,8 @@ it('finds a complete history that lacks an acknowledged stroke', () => {
   const { checker, client, stroke, draw } = checkerWithClient();
   draw(1);
   draw(2);
-  client.ackedAtRequest.set('c', checker.ackedSoFar('c'));
+  const acked = checker.ackedSoFar('c');
+  client.ackedAtRequest = () => acked;
   checker.received(client, { type: 'subscribed', id: 9, channel: 'c', mode: 'full', cursor: {} });
   checker.received(client, stroke(1));
   checker.received(client, { type: 'live', channel: 'c', cursor: { 'ws1~a': 1 }, complete: false });

@@ -2,7 +2,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { inkmesh, keygen } from '../e2e/support/cluster.mjs';
 import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
-import { Balancer } from './balancer.mjs';
+import { Haproxy, Nginx } from './balancer.mjs';
 import { Host } from './host.mjs';
 import { FAULTS } from './faults.mjs';
 import { editedInitFile, runInit } from './init.mjs';
@@ -71,9 +71,11 @@ export class World {
     Object.assign(this, { lab, ids, journal, checker, settings, access });
     this.hosts = ids.map((id, i) => new Host(lab, id, { ...this, shim, program: i < settings.nodes ? program : inkmesh }));
     this.members = this.hosts.slice(0, settings.nodes); // those in the operator's latest cluster file
-    if (settings.balancer) this.balancer = new Balancer(this);
+    if (settings.balancer) this.balancer = new Haproxy(this);
+    if (settings.balancer && !settings.tls) this.nginx = new Nginx(this); // for half of the readers of event streams
     this.entries = []; // where clients connect: the balancer, or nodes
     this.urls = []; // their WebSocket addresses. The clients share this array
+    this.readerUrls = []; // the HTTP addresses of the balancers, or else of the nodes
     this.net = new Links(lab);
     this.clients = []; // all with a connection: {cut(), end()}
     this.drawers = [];
@@ -82,6 +84,9 @@ export class World {
     this.mayEnd = []; // functions of a host: whether a fault explains that its process has ended
   }
 
+  get balancers() {
+    return [this.balancer, this.nginx].filter(Boolean);
+  }
   host(id) {
     return this.hosts.find((host) => host.id === id);
   }
@@ -93,9 +98,10 @@ export class World {
     await writeFile(`${host.configFile}.new`, this.initFile ? editedInitFile(this) : clusterFile(this));
     await rename(`${host.configFile}.new`, host.configFile);
   }
-  /** Gives the current members to the balancer, or to the clients. */
+  /** Gives the current members to the balancers, or to the clients. */
   async directClients() {
-    await this.balancer?.serve(this.members);
+    await Promise.all(this.balancers.map((balancer) => balancer.serve(this.members)));
+    this.readerUrls = (this.balancer ? this.balancers : this.members).map(({ http }) => http);
     this.entries = this.balancer ? [this.balancer] : [...this.members];
     this.urls.splice(0, Infinity, ...this.entries.map(({ ws }) => ws));
   }
@@ -315,7 +321,7 @@ export class World {
   async stop() {
     this.stopping = true;
     for (const client of this.clients) client.end();
-    await this.balancer?.stop();
+    await Promise.all(this.balancers.map((balancer) => balancer.stop()));
     for (const host of this.hosts) if (host.paused) host.resume();
     await Promise.all(this.hosts.map((host) => host.child?.stop('SIGKILL')));
     await this.supervising;

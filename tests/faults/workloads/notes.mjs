@@ -1,8 +1,26 @@
-// A back end that writes many small drawings and deletes some (promises 3 and 9). Nobody subscribes to them, so that few nodes have a copy.
+// A back end that writes many small drawings and deletes some (promises 3 and 9). Nobody subscribes to them until just before that, so that few
+// nodes have a copy.
+import { EventParser, entriesOf } from '../../e2e/support/events.mjs';
 import { Ban } from './ban.mjs';
 import { Workload, answerOf, everywhere } from './workload.mjs';
 
 export const PREFIX = 'note_';
+
+/** Returns `status` and `text`, and with status 200 also `strokes` and `complete`. */
+async function history(host, channel) {
+  const { status, text } = await host.call(`/channels/${channel}/strokes`);
+  return { ...(status === 200 && JSON.parse(text)), status, text };
+}
+
+/** The same from a long poll that does not wait. Its `deleted` event counts as status 410. */
+export async function poll(host, channel) {
+  const { status, text, bytes } = await host.call(`/channels/${channel}/events?once=1&wait=0`);
+  const messages = status === 200 ? new EventParser().push(bytes).map(({ message }) => message) : [];
+  const strokes = messages.flatMap(entriesOf);
+  const isDeleted = messages.some(({ type, code }) => type === 'deleted' || code === 'deleted');
+  const complete = messages.some((message) => message.type === 'live' && message.complete);
+  return { status: isDeleted ? 410 : status, text, strokes, complete };
+}
 
 export class Notes extends Workload {
   /** {channel, writes, deletion}. The data of a stroke is its index in `writes`. */
@@ -11,7 +29,10 @@ export class Notes extends Workload {
   start() {
     // Each loop has its own notes, so that no write races with a deletion.
     for (const own of [[], []]) void this.every(1_000, () => this.#edit(own));
-    this.probe(400, (host) => this.read(host, this.random.pick(this.notes.slice(this.random.pick([0, -8])))));
+    this.probe(400, (host) => {
+      const note = this.random.pick(this.notes.slice(this.random.pick([0, -8])));
+      return this.read(host, note, this.random.pick([history, history, poll]));
+    });
   }
 
   async #edit(own) {
@@ -23,7 +44,10 @@ export class Notes extends Workload {
     const note = own.find(({ writes }) => writes.length === 0) ?? random.pick(own);
     if (note.writes.length > 0 && random.next() < 0.2) {
       own.splice(own.indexOf(note), 1);
-      await this.delete(note);
+      const watch = await this.world.readers?.witness({ ending: 'deleted', channel: note.channel });
+      const deleted = this.delete(note);
+      watch?.(note.deletion);
+      await deleted;
     } else {
       await this.addStroke(note);
     }
@@ -41,11 +65,11 @@ export class Notes extends Workload {
   }
 
   /** Checks one answer. Returns 'deleted', 'complete' or undefined. */
-  async read(host, note) {
+  async read(host, note, ask = history) {
     const { checker } = this;
     const { child, wentBack } = host;
     const asked = checker.tick();
-    const { status, text } = await host.call(`/channels/${note.channel}/strokes`);
+    const { status, text, strokes, complete } = await ask(host, note.channel);
     const violation = (what) => checker.violation(`${note.channel} at ${host.id}: ${what}`, { answer: text });
     if (host.child !== child) return undefined;
     if (status === 410) {
@@ -54,7 +78,6 @@ export class Notes extends Workload {
       return 'deleted';
     }
     if (status !== 200) return undefined;
-    const { strokes, complete } = JSON.parse(text);
     if (note.deletion) {
       const reason = note.deletion.reasonToRefuse(child, asked, {
         hasCaughtUp: complete,

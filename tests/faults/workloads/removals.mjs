@@ -1,10 +1,13 @@
 // Clients that draw on one board and remove their strokes again, some permanently (promises 1, 3, 4 and 8).
+import { BlockedClient } from '../blocked_client.mjs';
 import { RoamingClient } from '../clients.mjs';
 import { eventually } from '../operator.mjs';
 import { Workload, everywhere, ownStrokes } from './workload.mjs';
 
 const CHANNEL = 'board';
 const OUTBOX_MAX = 20;
+/** At nginx, handshakes are blocked and allowed in turns of this length. At HAProxy, all are blocked. */
+const TURN_MS = 15_000;
 
 const isRemoved = ({ origin, seq }, removals) =>
   removals.some((removes) => removes[origin]?.some(([first, last]) => first <= seq && seq <= last));
@@ -21,13 +24,20 @@ export class Removals extends Workload {
   shapes = [];
 
   start() {
+    const { world, random } = this;
     this.clients = [0, 1].map(
-      (i) => new RoamingClient({ world: this.world, random: this.random, name: `e${i}`, start: i }),
+      (i) => new RoamingClient({ world, random, name: `e${i}`, start: i }),
     );
-    for (const client of this.clients) {
+    // Over HTTP, the library needs the routes that readers use.
+    this.blocked = (world.readers ? world.balancers : []).map(({ http: url }, i) => {
+      const isBlocked = () => i === 0 || world.journal.nowMs % (2 * TURN_MS) < TURN_MS;
+      return new BlockedClient({ world, name: `b${i}`, url, isBlocked });
+    });
+    for (const client of [...this.clients, ...this.blocked]) {
       void client.follow([CHANNEL]);
-      void this.every(500, () => this.#edit(client));
+      void this.every(this.blocked.includes(client) ? 1_500 : 500, () => this.#edit(client));
     }
+    this.readers = world.readers?.follow(CHANNEL);
     this.probe(1_000, (host) => this.#read(host));
   }
 
@@ -112,17 +122,19 @@ export class Removals extends Workload {
   async audit(hosts) {
     const asked = this.checker.tick();
     await everywhere(hosts, `${CHANNEL} is complete`, (host) => this.#read(host));
-    for (const client of this.clients) {
+    for (const client of [...this.clients, ...(this.world.readers?.isBesideRelease ? [] : this.blocked)]) {
       await eventually(`${client.name} has the right picture`, () => {
         const [error] = this.errorsOfPicture(client.subscriptions.get(CHANNEL).strokes, asked);
         if (error) throw new Error(error);
         return true;
       });
     }
+    await this.world.readers?.expect(this.readers, 'has the right picture', ({ strokes }) => this.errorsOfPicture(strokes, asked)[0]);
   }
 
   async finish() {
     await super.finish();
-    await eventually('every removal is acknowledged', () => this.clients.every(({ outbox }) => outbox.size === 0));
+    const clients = [...this.clients, ...this.blocked];
+    await eventually('every removal is acknowledged', () => clients.every(({ outbox }) => outbox.size === 0));
   }
 }

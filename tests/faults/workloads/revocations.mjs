@@ -3,20 +3,29 @@ import { TOKEN_TTL_S } from '../access.mjs';
 import { Ban } from './ban.mjs';
 import { Workload, everywhere } from './workload.mjs';
 
+const HISTORY = '/channels/empty/strokes';
+const POLL = '/channels/empty/events?once=1&wait=0';
+
 export class Revocations extends Workload {
   /** {claims, ban} */
   revoked = [];
 
   start() {
     void this.every(4_000, () => this.#revoke());
-    this.probe(500, (host) => this.tryToken(host, this.random.pick(this.revoked.slice(this.random.pick([0, -3])))));
+    this.probe(500, (host) => {
+      const entry = this.random.pick(this.revoked.slice(this.random.pick([0, -3])));
+      return entry && this.tryToken(host, entry, this.random.pick([HISTORY, POLL]));
+    });
   }
 
   async #revoke() {
     const nowMs = Date.now();
     const subject = { [this.random.pick(['sub', 'jti'])]: `banned${this.revoked.length}` };
+    const claims = { ...subject, iat: Math.floor(nowMs / 1000) - 600 };
+    const watch = await this.world.readers?.witness({ ending: 'revoked', channel: 'empty', claims });
     const ban = new Ban(this.checker, 'revocations');
-    this.revoked.push({ claims: { ...subject, iat: Math.floor(nowMs / 1000) - 600 }, ban });
+    watch?.(ban);
+    this.revoked.push({ claims, ban });
     await this.send(ban.write, 'POST', '/revocations', () => ({
       ...subject,
       before: new Date(nowMs),
@@ -25,10 +34,10 @@ export class Revocations extends Workload {
   }
 
   /** Checks one answer. Returns whether the node has refused the token as revoked. */
-  async tryToken(host, { claims, ban }) {
+  async tryToken(host, { claims, ban }, route = HISTORY) {
     const { child, wentBack } = host;
     const asked = this.checker.tick();
-    const { status, text } = await host.call('/channels/empty/strokes', {
+    const { status, text } = await host.call(route, {
       token: this.world.access.token('read', claims),
     });
     if (host.child !== child) return false;
