@@ -7,7 +7,7 @@ import http from 'node:http';
 import https from 'node:https';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
+import { askOverHttp2, startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
 import { projectRoot } from '../support/cluster.mjs';
 import { claimsOf, prefixOf } from '../support/sign_in.mjs';
 import { requireTokens } from '../support/tokens.mjs';
@@ -72,6 +72,9 @@ async function requireNoForgery(address) {
   for (const target of SPELLINGS) {
     const { status, text } = await send(address, 'POST', target, FORGED);
     assert.ok(status >= 300 && !text.includes('eyJ'), `${target}: ${status} ${text}`);
+    // A balancer may also refuse by resetting the stream or the connection.
+    const answer = await askOverHttp2(address, { ':method': 'POST', ':path': target, ...FORGED }).catch((error) => error);
+    assert.ok(answer.status >= 300 || answer.code?.startsWith('ERR_HTTP2_'), `${target} over HTTP/2: ${answer.status ?? answer}`);
   }
 }
 

@@ -1,6 +1,8 @@
 // For the tests of load balancers: a cluster behind a file of deploy/, and what must work through each balancer.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
+import http2 from 'node:http2';
 import path from 'node:path';
 import WebSocket from 'ws';
 import { Cluster, httpGet, projectRoot } from './cluster.mjs';
@@ -107,4 +109,21 @@ export async function checkAddressesCount(url, nodes = 3) {
     assert.ok(connected >= 1 && connected <= nodes, `${connected} of ${3 * nodes} connections from ${address}`);
   }
   for (const socket of sockets) socket.terminate();
+}
+
+/**
+ * Sends a request over HTTP/2, as browsers do. Resolves when the head of the response has come.
+ * @param {string} address of a balancer, "127.0.0.1:PORT"
+ * @param {import('node:http2').OutgoingHttpHeaders} headers
+ */
+export async function askOverHttp2(address, headers) {
+  const session = http2.connect(`https://${address}`, { maxSendHeaderBlockLength: 1 << 20 });
+  const stream = session.request(headers, { endStream: true }).setEncoding('utf8');
+  // Before the head, an error rejects this call. After it, a balancer resets the stream of a dead node, and `ended` tells of that.
+  for (const emitter of [session, stream]) emitter.on('error', () => {});
+  const ended = new Promise((resolve) => stream.once('close', resolve)).then(() => session.destroy());
+  const [head] = await once(stream, 'response');
+  const answer = { head, status: head[':status'], text: '', ended, settings: session.remoteSettings };
+  stream.on('data', (text) => (answer.text += text));
+  return answer;
 }
