@@ -79,6 +79,11 @@ function stallAfterClose(socket) {
   }));
 }
 
+async function revoke(jti) {
+  const answer = await ask(node, '/revocations', issuer.token({ '*': 'admin' }), { jti, until: inSeconds(3_600) });
+  assert.ok(answer.status < 300, JSON.stringify(answer));
+}
+
 async function setAuth(settings) {
   cluster.settings.auth = { keys: `[${issuer.yaml}]`, ...settings };
   await cluster.writeConfig();
@@ -235,8 +240,7 @@ describe('tokens of Yjs clients', () => {
       const resume = await stalled;
       await page.roundTrip();
       current = token('write');
-      const answer = await ask(node, '/revocations', issuer.token({ '*': 'admin' }), { jti: client, until: inSeconds(3_600) });
-      assert.ok(answer.status < 300, JSON.stringify(answer));
+      await revoke(client);
       await witness.refused(/revoked/);
       page.write('typed');
       resume();
@@ -258,6 +262,34 @@ describe('tokens of Yjs clients', () => {
       await stranger.refused(/token/i);
       stranger.leave();
       await assertTakesPart(openPage(client, node, room, { ws: bearer('wrong'), token: token('write') }), owner);
+    });
+
+    itWith(ALL_CLIENTS, 'a client that comes back with the same revoked header is refused', async (client) => {
+      const jti = `same header ${client}`;
+      const page = await openPage(client, node, `same-${client}`, { ws: bearer(token('write', { jti })) }).saved();
+      await revoke(jti);
+      await page.refused(/revoked/);
+      assert.equal(page.closes.filter(({ code }) => code === 4501).length, 1);
+      page.leave();
+    });
+
+    itWith(HOCUSPOCUS, "the end of the header's token matters only when a room needs it", async (client) => {
+      const jti = `idle header ${client}`;
+      const owner = await ownerOf(jti);
+      const ws = bearer(token('write', { jti }));
+      const socket = sharedSocket(client, node, ws);
+      const own = await openPage(client, node, `beside ${jti}`, { socket, token: token('write') }).saved();
+      const witness = await openPage(client, node, `witness ${jti}`, { token: ws.headers.authorization.split(' ')[1] }).saved();
+      await revoke(jti);
+      await witness.refused(/revoked/);
+      await own.roundTrip();
+      assert.deepEqual(own.closes, []);
+
+      Object.assign(ws, bearer(token('write')));
+      const page = openPage(client, node, jti, { socket });
+      await assertTakesPart(page, owner);
+      assert.deepEqual([own.closes.map(({ code }) => code), own.refusals, page.refusals], [[4501], [], []]);
+      leave(own, witness);
     });
 
     itWith(HOCUSPOCUS, "a token in the socket's address counts for the rooms that send none", async (client) => {

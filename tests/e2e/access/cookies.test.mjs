@@ -1,0 +1,270 @@
+// The recipe of docs/apps/cookies.md: its nginx lines in a real nginx, its handler in an app, and the clients from npm.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import http from 'node:http';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { EventSource } from 'eventsource';
+import WebSocket from 'ws';
+import { InkmeshClient } from '../../../web/client/inkmesh.js';
+import { startCluster, startNginx } from '../support/balancer.mjs';
+import { projectRoot } from '../support/cluster.mjs';
+import { entriesOf } from '../support/events.mjs';
+import { endAllOpen, sleep, until, whileOpen } from '../support/process.mjs';
+import { requireTokens } from '../support/tokens.mjs';
+import { ALL_CLIENTS, HOCUSPOCUS, itWith, openPage } from '../support/yjs_pages.mjs';
+
+const APP = 'https://app.example.org';
+const page = await readFile(path.join(projectRoot, 'docs/apps/cookies.md'), 'utf8');
+const blocksOf = (language) => [...page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'))].map(([, text]) => text).join('');
+
+/** The app's session store. Nodes accept a token for 60 s after its expiry, so a short one lasts about 6 s. */
+const SESSIONS = `
+  export const sessions = new Map();
+  export function userOf(request) {
+    const session = sessions.get(request.headers.cookie);
+    if (session?.isLoggedIn) return session;
+    if (session) ++session.refusals;
+  }
+  export const lifetimeOf = (user) => (user.hasShortTokens ? { exp: Math.floor(Date.now() / 1000) - 54 } : {});`;
+
+let cluster;
+let recipe;
+let sessions;
+let app;
+let nginx;
+/** The address of the nodes for the app's pages. */
+let draw;
+
+function replaced(text, changes) {
+  for (const [from, to] of changes) {
+    assert.notEqual(text.replace(from, ''), text, `the text must have ${from}`);
+    text = text.replace(from, () => to);
+  }
+  return text;
+}
+
+async function importText(name, text) {
+  await writeFile(path.join(cluster.folder, name), text);
+  return import(pathToFileURL(path.join(cluster.folder, name)).href);
+}
+
+before(async () => {
+  cluster = await startCluster({ perAddress: 100, prepare: requireTokens });
+  ({ sessions } = await importText('sessions.mjs', SESSIONS));
+  recipe = await importText('recipe.mjs', replaced(blocksOf('js'), [
+    ['inkmesh-client/server', pathToFileURL(path.join(projectRoot, 'web/server/index.js')).href],
+    ['http://127.0.0.1:8081', cluster.nodes[0].http],
+    ['token.secret', cluster.issuer.file],
+    ['{ userOf }', '{ lifetimeOf, userOf }'],
+    ['ttlS: 300', '...lifetimeOf(user)'],
+  ]));
+  app = http.createServer(recipe.inkmeshToken);
+  await once(app.listen(0, '127.0.0.1'), 'listening');
+  const lines = replaced(blocksOf('nginx'), [['127.0.0.1:3000', `127.0.0.1:${app.address().port}`]]);
+  // The server of an app that caches all it may, and has none of the shipped file's settings for proxying. /readyz is for startNginx().
+  const server = `large_client_header_buffers 4 512k; proxy_cache all; proxy_cache_valid any 1h; ${lines}
+    location = /readyz { proxy_cache off; proxy_pass http://nodes; } } }`;
+  nginx = await startNginx(cluster, 'nginx.conf', (text) => replaced(text, [
+    ['user www-data;', process.getuid() === 0 ? 'user root;' : ''],
+    ['upstream nodes', `proxy_cache_path ${cluster.folder}/cache keys_zone=all:1m; upstream nodes`],
+    [/client_max_body_size.*/s, server],
+  ]));
+  draw = `https://${nginx.address}/draw`;
+});
+after(async () => {
+  endAllOpen();
+  await nginx?.child.stop();
+  app?.close();
+  await cluster?.stop();
+});
+
+/** Logs a new user in. `headers` are those that her browser sends. */
+function logIn(settings) {
+  const id = `u${sessions.size}`;
+  const user = { id, name: 'Ann', team: 7, isLoggedIn: true, refusals: 0, headers: { cookie: `session=${id}`, origin: APP }, ...settings };
+  sessions.set(user.headers.cookie, user);
+  return user;
+}
+
+const ask = (headers, target, options) => fetch(draw + target, { ...options, headers });
+const stroke = (data) => ({ method: 'POST', body: JSON.stringify({ client: data, op: 1, data }) });
+const socketUrl = (target) => draw.replace('http', 'ws') + target;
+
+// Each kind of client joins a channel or room as a user. It can `write` a word, tells which `words` it has and how many `connections` it
+// has had, and keeps the `refusals` that it has reported.
+
+function joinYjs(client, name, user) {
+  const opened = openPage(client, { http: draw }, name, { ws: { headers: user.headers } });
+  let connections = 0;
+  opened.provider.on('status', ({ status }) => (connections += status === 'connected'));
+  return {
+    write: (word) => opened.values.set(word, true),
+    words: () => [...opened.values.keys()],
+    connections: () => connections,
+    refusals: opened.refusals,
+  };
+}
+
+function joinWithLibrary(name, user) {
+  class WithCookie extends WebSocket {
+    /** With constants of its own, the library treats this class like a browser's WebSocket, and not like a wrapper. */
+    static OPEN = WebSocket.OPEN;
+
+    constructor(url, protocols) {
+      super(url, protocols, { headers: user.headers });
+    }
+  }
+  const withCookie = (url, options) => fetch(url, { ...options, headers: { ...options?.headers, ...user.headers } });
+  const client = new InkmeshClient({ urls: [socketUrl('/ws')], WebSocket: WithCookie, fetch: withCookie });
+  whileOpen(() => client.close());
+  const [words, refusals, welcomes] = [new Set(), [], new Set()];
+  client.on('state', () => client.state.phase === 'connected' && welcomes.add(client._connection.welcome));
+  client.on('unauthorized', ({ message }) => refusals.push(message));
+  client.subscribe(name).on('strokes', (strokes) => strokes.forEach(({ data }) => words.add(data)));
+  return {
+    write: (word) => client.publish(name, word),
+    words: () => [...words],
+    connections: () => welcomes.size,
+    refusals,
+    connect: () => client.connect(),
+  };
+}
+
+function joinWithEventSource(name, user) {
+  const withCookie = (url, options) => fetch(url, { ...options, headers: { ...options.headers, ...user.headers } });
+  const source = new EventSource(`${draw}/channels/${name}/events`, { fetch: withCookie });
+  whileOpen(() => source.close());
+  const [words, refusals] = [[], []];
+  let connections = 0;
+  source.onopen = () => ++connections;
+  source.onmessage = (event) => words.push(...entriesOf(JSON.parse(event.data)).map(({ data }) => data));
+  source.onerror = ({ code }) => source.readyState === source.CLOSED && refusals.push(code);
+  return { words: () => words, connections: () => connections, refusals };
+}
+
+const CLIENTS = [...ALL_CLIENTS, 'library', 'EventSource'];
+
+/** The user joins a new channel or room, and gets a first word from a colleague whose token lasts. */
+async function meet(client, user) {
+  const name = `team7:${user.id}`;
+  const isYjs = ALL_CLIENTS.includes(client);
+  const colleague = isYjs ? joinYjs('provider-4.8', name, logIn()) : joinWithLibrary(name, logIn());
+  const own = isYjs ? joinYjs(client, name, user) : (client === 'library' ? joinWithLibrary : joinWithEventSource)(name, user);
+  const written = [];
+  const write = (writer, word) => {
+    written.push(word);
+    writer.write(word);
+  };
+  const allArrive = () => until('both have all words', () => {
+    for (const one of [own, colleague]) assert.deepEqual(one.words().sort(), [...written].sort(), `refusals: ${one.refusals}`);
+    return true;
+  });
+  write(colleague, 'first');
+  await allArrive();
+  return { own, colleague, write, allArrive };
+}
+
+/** Both write until the user is on her next connection, and lose nothing. */
+async function writeUntilReconnect({ own, colleague, write, allArrive }) {
+  const connections = own.connections();
+  let count = 0;
+  await until('the next connection', async () => {
+    write(colleague, `theirs ${++count}`);
+    if (own.write) write(own, `own ${count}`);
+    await sleep(200);
+    return own.connections() > connections;
+  });
+  write(colleague, 'last');
+  await allArrive();
+  assert.deepEqual(own.refusals, []);
+}
+
+describe('open connections', { concurrency: true }, () => {
+  itWith(CLIENTS, 'when the token expires, the app is asked again and nothing is lost', async (client) => {
+    const user = logIn({ hasShortTokens: true });
+    const meeting = await meet(client, user);
+    user.hasShortTokens = false;
+    await writeUntilReconnect(meeting);
+  });
+
+  itWith(CLIENTS, 'after a revocation, the app is asked again and nothing is lost', async (client) => {
+    const user = logIn();
+    await Promise.all([writeUntilReconnect(await meet(client, user)), recipe.askAgain(user)]);
+  });
+
+  itWith(CLIENTS, 'after a logout nothing arrives, and edits wait for the next login', async (client) => {
+    const user = logIn({ hasShortTokens: true });
+    const { own, colleague, write, allArrive } = await meet(client, user);
+    Object.assign(user, { isLoggedIn: false, hasShortTokens: false });
+    // The library also calls the app beside an open connection, so only its own report shows that the connection has ended.
+    const isYjs = ALL_CLIENTS.includes(client);
+    await until('the client is refused', () => (isYjs ? user.refusals > 0 : own.refusals.length > 0));
+    assert.match(own.refusals.join(), isYjs ? /^$/ : /401/);
+    if (client === 'EventSource') return; // it has closed permanently
+    write(colleague, 'secret');
+    write(own, 'unsaved');
+    const { refusals } = user;
+    own.connect?.();
+    await until('the client tries again', () => user.refusals > refusals);
+    assert.deepEqual([own.words().includes('secret'), colleague.words().includes('unsaved')], [false, false]);
+    user.isLoggedIn = true;
+    await until('the client is back', () => {
+      if (own.refusals.splice(0).length > 0) own.connect();
+      return own.words().includes('secret');
+    });
+    await allArrive();
+  });
+
+  itWith([...ALL_CLIENTS, 'EventSource'], 'a user who has left the team is refused', async (client) => {
+    const user = logIn();
+    const { own } = await meet(client, user);
+    user.team = 8;
+    await recipe.askAgain(user);
+    await until('a refusal', () => own.refusals.length > 0);
+    assert.match(`${own.refusals[0]}`, /may not read|^403$/);
+  });
+
+  itWith(HOCUSPOCUS, 'a placeholder for a token is refused', (client) =>
+    openPage(client, { http: draw }, 'team7:plan', { ws: { headers: logIn().headers }, token: 'cookie' }).refused(/no JSON Web Token/));
+});
+
+it('each route needs the cookie and a page of the app, whatever Authorization the client sends', async () => {
+  const { headers } = logIn();
+  const handshake = (sent, target) => new Promise((resolve, reject) => {
+    const socket = new WebSocket(socketUrl(target), { headers: sent }).on('error', reject);
+    const end = ({ statusCode }) => {
+      resolve(statusCode);
+      setImmediate(() => socket.terminate());
+    };
+    socket.on('upgrade', end).on('unexpected-response', (_, response) => end(response));
+  });
+  const statuses = (sent) => Promise.all([
+    ...['/ws', '/yjs', '/yjs/team7:plan'].map((target) => handshake(sent, target)),
+    ...[['/channels/team7:chat/events?once=1&wait=0'], ['/channels/team7:chat/strokes', stroke('hello')], ['/documents/team7:plan']]
+      .map(async (call) => (await ask(sent, ...call)).status),
+  ]);
+  const admin = { authorization: `Bearer ${cluster.adminToken}` };
+  assert.deepEqual(await statuses({ ...headers, authorization: 'Bearer wrong' }), [101, 101, 101, 200, 201, 200]);
+  assert.deepEqual(await statuses(admin), Array(6).fill(401));
+  for (const origin of ['https://other.example.org', `${APP}.other.example`, 'null'])
+    assert.deepEqual(await statuses({ ...headers, origin }), Array(6).fill(403), origin);
+  assert.equal((await ask({ ...headers, ...admin }, '/channels/team8:chat/strokes')).status, 403);
+  assert.equal((await ask(headers, '/sign-in', { method: 'POST' })).status, 403);
+  assert.equal((await fetch(`https://${nginx.address}/inkmesh-token`, { headers })).status, 404);
+});
+
+it('a large file, a long cursor and a long token pass, and no cache gives the file to others', async () => {
+  const headers = { ...logIn({ name: 'n'.repeat(5_000) }).headers, 'content-type': 'text/plain' };
+  const stored = await ask(headers, '/channels/team7:files/files', { method: 'POST', body: 'x'.repeat(2 << 20) });
+  assert.equal(stored.status, 201);
+  const file = `/channels/team7:files/files/${(await stored.json()).file}`;
+  const loaded = await until('the node has the file', async () => ask(headers, file).then((answer) => answer.ok && answer));
+  assert.equal((await loaded.text()).length, 2 << 20);
+  assert.deepEqual([(await ask(logIn({ team: 8 }).headers, file)).status, (await ask({}, file)).status], [403, 401]);
+
+  const cursor = JSON.stringify(Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`ws1~${String(i).padStart(8, '0')}`, 142])));
+  assert.equal((await ask({ ...headers, 'last-event-id': cursor }, '/channels/team7:old/events?once=1&wait=0')).status, 200);
+});
