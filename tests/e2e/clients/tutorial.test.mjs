@@ -123,6 +123,9 @@ it('the tutorial, from start to end', async (t) => {
   await cleo.locator('#error', { hasText: 'forbidden' }).waitFor();
   await show([cleo], [walls, roof, sun], [scribble]);
   assert.equal((await fetch(`http://127.0.0.1:${appPort}/token?user=dan`)).status, 401);
+  const curl = new Child('sh', ['-c', `exec ${await code('curl -N')}`]);
+  t.after(() => curl.stop());
+  await until("curl prints Bob's sun", () => curl.stdout.includes('#f39c12'));
 
   // Step 6: Ann's node is killed on the cluster page.
   const mesh = await context.newPage();
