@@ -25,7 +25,7 @@ after(async () => {
 });
 
 /**
- * The only code block of a page with these words, for the nodes at `urls`.
+ * The only code block of a page with these words, for the nodes at `urls`. A single node stands for all.
  * @param {string} file
  * @param {string} words
  * @param {string[]} urls
@@ -34,7 +34,7 @@ async function example(file, words, urls) {
   const text = await readFile(path.join(projectRoot, file), 'utf8');
   const found = [...text.matchAll(/```\w*\n(.*?)```/gs)].filter(([, code]) => code.includes(words));
   assert.equal(found.length, 1, words);
-  return found[0][1].replace(/http:\/\/127\.0\.0\.1:808(\d)|\b3000\b/g, (_, node) => (node ? urls[node - 1] : `${appPort}`));
+  return found[0][1].replace(/http:\/\/127\.0\.0\.1:808(\d)|\b3000\b/g, (_, node) => (node ? urls[(node - 1) % urls.length] : `${appPort}`));
 }
 
 /**
