@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -100,17 +101,18 @@ inline std::string newest_fault(const Strokes& all, const Strokes& got, std::siz
 
 /// True if a removal is older than a stroke that it names, or names one that is not there. `last` may then give more strokes.
 inline bool has_early_removal(const Strokes& entries) {
-  std::map<Origin, Seq> heads;
+  std::map<std::pair<Origin, Seq>, StrokePtr> by_place;
   for (const StrokePtr& entry : entries)
-    heads[entry->origin] = std::max(heads[entry->origin], entry->seq);
+    by_place[{entry->origin, entry->seq}] = entry;
   for (const StrokePtr& removal : entries) {
     if (removal->removes == nullptr) continue;
     for (const auto& [name, ranges] : removal->removes->entries()) {
-      const bool is_mark = ends_with(name, "~replaced") || ends_with(name, "~expunged") || ends_with(name, "~outdated");
-      if (!is_mark && ranges.back().last > heads[name]) return true;
-    }
-    for (const StrokePtr& entry : entries) {
-      if (is_earlier(removal, entry) && removal->removes->has(entry->origin, entry->seq)) return true;
+      if (ends_with(name, "~replaced") || ends_with(name, "~expunged") || ends_with(name, "~outdated")) continue;
+      const auto past = by_place.upper_bound({name, ranges.back().last});
+      const bool has_later = past != by_place.end() && past->first.first == name;
+      const bool has_earlier = past != by_place.begin() && std::prev(past)->first.first == name;
+      if (!has_later && (!has_earlier || std::prev(past)->first.second < ranges.back().last)) return true;
+      if (has_earlier && is_earlier(removal, std::prev(past)->second)) return true;
     }
   }
   return false;

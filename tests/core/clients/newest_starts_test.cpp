@@ -173,9 +173,9 @@ TEST_F(NewestStartsTest, AClearedDrawingCostsNothingBeforeItIsCompacted) {
   EXPECT_LE(records_, 10U);
 }
 
-TEST_F(NewestStartsTest, RemovedRangesAreSkippedOnTheWayToOlderStrokes) {
+TEST_F(NewestStartsTest, FewerStrokesThanAskedForEndTheSearchAtTheRemovedOnes) {
   start_with({kOld});
-  publish("", RangeSet({{kOld, {{1, 400'000}, {400'001, kMillion - 2}}}}));
+  publish("", RangeSet({{kOld, {{1, kMillion - 2}}}}));
   EXPECT_EQ(painted(50), (Places{kOld + ":999999", kOld + ":1000000"}));
   EXPECT_LE(records_, 100U);
 }

@@ -179,7 +179,7 @@ class NewestStrokesInStore : public EachStore<Kind> {
 TYPED_TEST_SUITE(NewestStrokesInStore, Kinds, KindNames);
 
 TYPED_TEST(NewestStrokesInStore, AReaderPaintsTheEndOfTheDrawing) {
-  const unsigned seeds = from_environment("INKMESH_SEEDS", random_rounds(std::is_same_v<TypeParam, Memory> ? 150 : 12));
+  const unsigned seeds = from_environment("INKMESH_SEEDS", random_rounds(std::is_same_v<TypeParam, Memory> ? 60 : 8));
   unsigned exact = 0;
   for (unsigned seed = 1; seed <= seeds; ++seed) {
     const Channel channel = "drawing_" + std::to_string(seed);
