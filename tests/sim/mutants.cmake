@@ -148,11 +148,11 @@ foreach(rare
     gap_without_marks=22
     gap_without_ops=66
     gap_without_removes=22
-    give_away_as_home=281
-    give_up_at_once=67
+    give_away_as_home=400
+    give_up_at_once=71
     hash_past_lost_stroke=16
     ignore_lost_disk=101
-    ignore_reported_duplicates=105
+    ignore_reported_duplicates=129
     keep_duplicate=17
     keep_refused_strokes=48
     miss_sessions=673
