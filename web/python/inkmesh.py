@@ -48,6 +48,7 @@ _WORK_SLICE_S = 2  # then the feed has its turn
 _PAUSE_MAX_S = 300
 _AVOID_S = 60  # a node that let a request time out, while others are left
 _STREAM_SILENCE_S = 12  # the shortest timeout of a stream, because nodes send a comment every 8 s
+_POLL_S = 8  # the longest that a poll lasts
 _POLL_WAIT_S = 1  # a proxy that holds a response back does not pause for so long within it
 _LINE_BYTES_MAX = 2 << 20  # of a stream. The longest lines have a whole cursor
 _STATUS_OF_CODE = {"unauthorized": 401, "forbidden": 403, "deleted": 410, "rate_limited": 429}  # for errors within a stream
@@ -611,6 +612,7 @@ class _Stream:
     """One call of events(), with a connection of its own.
 
     A proxy that holds responses back looks like a frozen node. So each timeout switches to long polling, which works in both cases.
+    So does any failure after more silence than a poll has, because the proxy's own timeout may be the shorter one.
     A poll whose first events arrive well before its end shows that nothing is held back, and switches to a stream again."""
 
     def __init__(self, nodes: _Nodes, path: str, start: dict[str, Any], stop: threading.Event) -> None:
@@ -618,6 +620,7 @@ class _Stream:
         self._start = start  # the query of the next request. It has only the cursor once a node has named one
         self._complete: bool | None = None  # None: not caught up since the last failure
         self._polls = False
+        self._asked_at = 0.0  # when the latest wait for the node began
         self._was_served = False  # the current connection has brought a stroke or `live`
 
     def run(self, retry_s: float) -> Generator[Event, None, None]:
@@ -632,6 +635,7 @@ class _Stream:
             except Error as error:
                 if self._stop.is_set():
                     return
+                self._polls = self._polls or time.monotonic() - self._asked_at > _POLL_S
                 if self._was_served:
                     deadline, failures, was_unauthorized = time.monotonic() + retry_s, 0, False
                 elif polled or not self._polls:  # the first timeout does not count, so that a poll is always tried
@@ -667,15 +671,17 @@ class _Stream:
     def _messages(self, connection: http.client.HTTPConnection, target: str,
                   headers: dict[str, str]) -> Generator[dict[str, Any], None, None]:
         """Those of one response. An event counts only once its blank line has arrived."""
+        self._asked_at = time.monotonic()
         try:
             connection.request("GET", target, headers={"Accept": "text/event-stream", **headers})
             with connection.getresponse() as response:
                 _check_stream(response)
                 data, has_begun = b"", False
                 while not self._stop.is_set():
-                    asked_at = time.monotonic()
+                    if has_begun:
+                        self._asked_at = time.monotonic()
                     line = response.readline(_LINE_BYTES_MAX)
-                    if has_begun and time.monotonic() - asked_at > _POLL_WAIT_S:
+                    if has_begun and time.monotonic() - self._asked_at > _POLL_WAIT_S:
                         self._polls = False
                     if len(line) >= _LINE_BYTES_MAX:  # readline() can exceed its limit by one buffer
                         raise Error("bad_answer", f"a line of the stream has more than {_LINE_BYTES_MAX} bytes", response.status)

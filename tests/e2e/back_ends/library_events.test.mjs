@@ -116,6 +116,18 @@ describe('with scripted nodes', { concurrency: 3 }, () => {
     assert.equal(requests.length, 2 * wrong.length);
   });
 
+  it('polls if a proxy gives up on the response that it holds back before the library does', async (test) => {
+    const endings = [(response) => response.writeHead(504).end('<html>'), (response) => response.destroy(), ends()];
+    await Promise.all(endings.map(async (end) => {
+      const node = await serve(test, (request, response) => {
+        if (request.url.includes('once=1')) ends(subscribed(), stroke(1), live())(response);
+        else setTimeout(end, 300, response);
+      });
+      const events = await (await python(test, [node], { constants: { _POLL_S: 0.1 }, retry_s: 0 }))('a');
+      assert.deepEqual(dataOf(await events.take(1)), [1]);
+    }));
+  });
+
   it('polls after silence, streams again when nothing is held back, and stops on request', async (test) => {
     const requests = [];
     const node = await serve(test, (request, response) => {
