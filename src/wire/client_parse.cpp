@@ -54,6 +54,11 @@ Field field_of(std::string_view name) {
   return static_cast<Field>(i);
 }
 
+/// True for a number, also in quotes.
+bool looks_like_number(std::string_view json) {
+  return json != R"("")" && json.find_first_not_of("\"0123456789+-.eE") == std::string_view::npos;
+}
+
 /// The field with this key; `field_count`: unknown.
 Field field_of_key(std::string_view quoted) {
   const Field field = field_of(quoted.substr(1, quoted.size() - 2));
@@ -312,9 +317,11 @@ class Reader {
     if (static_cast<int>(has(cursor)) + static_cast<int>(has(since)) + static_cast<int>(from_now) > 1) {
       return fail(ErrorCode::bad_message, "only one of cursor, since and live can be given");
     }
-    if (has(last_strokes) && (has(since) || from_now))
+    // Up to 0.4.0 the field was ignored, so a program may use its name for something that is no count.
+    const bool has_last = has(last_strokes) && looks_like_number(slices_[last_strokes].text);
+    if (has_last && (has(since) || from_now))
       return fail(ErrorCode::bad_message, "only one of last, since and live can be given");
-    if (has(last_strokes) && !has(cursor)) {
+    if (has_last && !has(cursor)) {
       std::uint64_t count = 0;
       if (!number(last_strokes, 0, count, kLastMax)) return false;
       out.kind = StartAt::Kind::last;

@@ -29,6 +29,31 @@ void end_chunk(std::string& out, std::size_t begin) {
   out += kChunkLineEnd;
 }
 
+/// Removes all that could end a line from the JSON text at `from`, without changing its value. A user's text could otherwise pass for
+/// further events.
+void make_one_line(std::string& out, std::size_t from) {
+  // These occur only between tokens.
+  for (const char line_break : kChunkLineEnd) {
+    for (std::size_t at = from; (at = out.find(line_break, at)) != std::string::npos;)
+      out[at] = ' ';
+  }
+  // These occur only in strings. They end no line of an event, but Python's line readers split at them.
+  constexpr std::pair<std::string_view, std::string_view> escapes[] = {
+      {"\xC2\x85", "\\u0085"}, {"\xE2\x80\xA8", "\\u2028"}, {"\xE2\x80\xA9", "\\u2029"}};
+  for (const auto& [raw, escaped] : escapes) {
+    const std::size_t first = out.find(raw, from);
+    if (first == std::string::npos) continue;
+    const std::string tail = out.substr(first);
+    out.resize(first);
+    std::size_t copied = 0;
+    for (std::size_t at = 0; at != std::string::npos; at = tail.find(raw, copied)) {
+      out.append(tail, copied, at - copied).append(escaped);
+      copied = at + raw.size();
+    }
+    out.append(tail, copied);
+  }
+}
+
 }  // namespace
 
 std::size_t begin_event(std::string& out) {
@@ -38,11 +63,7 @@ std::size_t begin_event(std::string& out) {
 }
 
 void end_event(std::string& out, std::size_t begin, const Cursor* id) {
-  // JSON has raw line breaks only between its tokens, where a space means the same.
-  for (const char line_break : kChunkLineEnd) {
-    for (std::size_t at = begin + kUsualSizeLine.size(); (at = out.find(line_break, at)) != std::string::npos;)
-      out[at] = ' ';
-  }
+  make_one_line(out, begin + kUsualSizeLine.size());
   if (id != nullptr) {
     out += "\nid: ";
     append_cursor(out, *id);

@@ -136,7 +136,7 @@ TEST(Effects, StreamsShareEventsWhoseIdsAreTheCursorsAfterThem) {
   Effects effects;
   const Recipients everyone = conns({1, conn_as(ConnKind::stream, 2), conn_as(ConnKind::stream, 3)});
   Stroke with_lines = *stroke(2);
-  with_lines.data = "[1,\r\n\n2]";
+  with_lines.data = "[1,\r\n\n\"\u2028\u2028a\u2029\xC2\x85\u2028\"]";
   const auto before = std::make_shared<const Cursor>(Cursor::Map{{"ws2~h80c3jzt", 7}});
   effects.emplace_back(
       DeliverStrokes{everyone, {stroke(1, 40'000), std::make_shared<const Stroke>(with_lines)}, 300, before, 20});
@@ -150,7 +150,10 @@ TEST(Effects, StreamsShareEventsWhoseIdsAreTheCursorsAfterThem) {
     credit_bytes += one.credit_bytes;
   }
   EXPECT_THAT(events, HasSubstr("x\"}]}\nid: {\"ws1~5k2m9x1q\":1,\"ws2~h80c3jzt\":7}\n\ndata: {"));
-  EXPECT_THAT(events, testing::EndsWith("[1,   2]}]}\nid: {\"ws1~5k2m9x1q\":2,\"ws2~h80c3jzt\":7}\n\n"));
+  EXPECT_THAT(
+      events,
+      testing::EndsWith(
+          "[1,   \"\\u2028\\u2028a\\u2029\\u0085\\u2028\"]}]}\nid: {\"ws1~5k2m9x1q\":2,\"ws2~h80c3jzt\":7}\n\n"));
   EXPECT_EQ(credit_bytes, 320U);
 }
 

@@ -227,9 +227,13 @@ TEST(ClientParse, Last) {
     EXPECT_EQ(last.start.last, count);
   }
   EXPECT_EQ(parsed<Subscribe>(subscribe + R"("last":5,"cursor":{}})").start.kind, StartAt::Kind::cursor);
-  for (const char* bad : {"10001", "4294967297", "-1", "1.0", "\"5\"", "null", "true"}) {
+  for (const char* bad : {"10001", "4294967297", "-1", "1.0", "\"5\""}) {
     expect_refused(subscribe + R"("last":)" + bad + "}", ErrorCode::bad_message, 1,
                    "last must be a whole number from 0 to 10000, in digits only");
+  }
+  for (const char* no_count : {"null", "false", "true", "\"\"", "\"ann\"", "{}"}) {
+    const auto ignored = parsed<Subscribe>(subscribe + R"("live":true,"last":)" + no_count + "}");
+    EXPECT_EQ(ignored.start.kind, StartAt::Kind::live) << no_count;
   }
   for (const char* other : {R"("since":1})", R"("live":true})"}) {
     expect_refused(subscribe + R"("last":5,)" + other, ErrorCode::bad_message, 1,

@@ -39,7 +39,9 @@ Strokes reported_part(const ChannelLog& log, Strokes strokes) {
 }  // namespace
 
 void HistoryPages::request(HistoryRequest request) {
-  if (pending() >= pages_max_ || pending() * request.start.cursor.size() > kWaitingOriginsMax) {
+  // Searches can take long, and must not lock out the pages that need none.
+  const std::size_t ahead = pending() - (request.start.kind == StartAt::Kind::last ? 0 : searches_);
+  if (ahead >= pages_max_ || ahead * request.start.cursor.size() > kWaitingOriginsMax) {
     turn_.emit(SendError{request.conn, std::nullopt, ErrorCode::unavailable, "too many history requests at once", 500});
     return;
   }
@@ -76,8 +78,8 @@ void HistoryPages::start(PendingPage page) {
 }
 
 void HistoryPages::find_newest(PendingPage page) {
-  // Requests over HTTP have no connection in the core, so they share one place in the queue.
-  NewestStarts::Request request{page.log, page.request.start.last, 0, true, {}};
+  // Requests over HTTP have no connection in the core, so those for one drawing share a place in the queue.
+  NewestStarts::Request request{page.log, page.request.start.last, page.log->hash, true, {}};
   request.then = [this, page = std::move(page)](NewestStrokes::Start&& found) mutable {
     --searches_;
     const bool is_by_time = page.request.removed && found.ts;

@@ -14,6 +14,10 @@ constexpr std::size_t kNewestReadBytes = std::size_t{256} << 10;
 /// What a read counts in the queue beside its strokes.
 constexpr std::size_t kNewestReadCostBytes = std::size_t{4} << 10;
 
+std::size_t search_budget(std::size_t count, std::size_t origins) {
+  return 50'000 + 4 * count + 256 * origins;
+}
+
 }  // namespace
 
 Ticket NewestStarts::find(Request request) {
@@ -56,6 +60,7 @@ void NewestStarts::begin(Search& search) {
     heads.push_back({origin, head, origin_log.ts(), origin_log.has_removals()});
   }
   search.newest = std::make_unique<NewestStrokes>(heads, request.count, kClockErrorUs);
+  search.budget = search_budget(request.count, heads.size());
 }
 
 /// Gives the search what is in memory, until it ends or needs a read.
@@ -93,8 +98,10 @@ void NewestStarts::on_read(Ticket ticket, const ReadDone& done) {
   for (const StrokePtr& entry : done.strokes) {
     if (!search.newest->add(*log.withheld.for_client(entry))) break;
     bytes += stroke_bytes(*entry);
+    search.budget -= std::min(search.budget, 1 + (entry->removes == nullptr ? 0 : entry->removes->size()));
   }
   waiting_.charge(search, bytes);
+  if (search.budget == 0 && search.newest->wanted()) return finish(search, {});
   if (bytes == 0 && !log.deleted()) return repeat_later(search);
   advance(search);
 }

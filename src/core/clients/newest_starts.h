@@ -4,7 +4,8 @@
 // The rest wait in a fair queue.
 //
 // A search that meets a damaged record is repeated, because peers usually repair it at once. After kAnswerMs the reader starts at the
-// first stroke instead: nobody knows whether the record is a stroke or a removal.
+// first stroke instead: nobody knows whether the record is a stroke or a removal. So does a reader whose newest strokes lie behind tens of
+// thousands of removed ones. Its search would keep others waiting and grow without bound, while a replay shares the node fairly.
 #pragma once
 
 #include <cstddef>
@@ -48,6 +49,7 @@ class NewestStarts : Basics {
     Request request;
     std::unique_ptr<NewestStrokes> newest;  ///< null while it waits
     MonotonicMs waited_ms = 0;              ///< for repairs
+    std::size_t budget = 0;                 ///< the records, and the ranges of removals, that it may still read
   };
   struct Repetition {
     MonotonicMs ms = 0;

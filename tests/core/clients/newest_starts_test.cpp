@@ -187,6 +187,22 @@ TEST_F(NewestStartsTest, APermanentRemovalDoesNotMakeTheStoreReadTheWholeLog) {
   EXPECT_LE(records_, 20U);
 }
 
+TEST_F(NewestStartsTest, ASearchThroughTooManyRemovalsEndsAtTheFirstStroke) {
+  start_with({kOld});
+  RangeSet::Ranges every_other;
+  for (Seq seq = 1; seq < 6'000; seq += 2)
+    every_other.push_back({seq, seq});
+  for (int removal = 0; removal < 100; ++removal)
+    publish("", RangeSet({{kOld, every_other}}));
+  records_ = 0;
+  subscribe(1, 1);
+  for (; subscribed_.empty() && !reads_.empty(); reads_.pop_front())
+    turn({reader_.read(reads_.front())});
+  ASSERT_EQ(subscribed_.size(), 1U);
+  EXPECT_TRUE(subscribed_[0].cursor.empty());
+  EXPECT_LE(records_, 30U);
+}
+
 // ---- during the search ----------------------------------------------------------------------------------------------
 
 TEST_F(NewestStartsTest, StrokesThatComeDuringTheSearchFollow) {
