@@ -14,6 +14,7 @@ import { projectRoot } from '../support/cluster.mjs';
 import { entriesOf } from '../support/events.mjs';
 import { endAllOpen, sleep, until, whileOpen } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
+import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { ALL_CLIENTS, HOCUSPOCUS, itWith, openPage } from '../support/yjs_pages.mjs';
 
 const APP = 'https://app.example.org';
@@ -267,4 +268,14 @@ it('a large file, a long cursor and a long token pass, and no cache gives the fi
 
   const cursor = JSON.stringify(Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`ws1~${String(i).padStart(8, '0')}`, 142])));
   assert.equal((await ask({ ...headers, 'last-event-id': cursor }, '/channels/team7:old/events?once=1&wait=0')).status, 200);
+});
+
+it('rooms whose names nginx would normalize stay apart', async () => {
+  const { headers } = logIn();
+  const update = updateOf(docWith('a', 'b'));
+  const size = async (room) => (await (await ask(headers, `/documents/${encodeURIComponent(room)}`)).arrayBuffer()).byteLength;
+  const empty = await size('team7:a/b');
+  assert.equal((await ask(headers, `/documents/${encodeURIComponent('team7:a//b')}`, { method: 'POST', body: update })).status, 201);
+  assert.equal(await size('team7:a/b'), empty);
+  assert.ok((await size('team7:a//b')) > empty);
 });
