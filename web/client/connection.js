@@ -1,6 +1,6 @@
 import { Alarm } from './clock.js';
 import { SUBPROTOCOL, discard } from './fallback.js';
-import { CLOSE_PROXY_REFUSES, CLOSE_UNAUTHORIZED } from './http_socket.js';
+import { CLOSE_PROXY_FORBIDDEN, CLOSE_PROXY_UNAUTHORIZED, CLOSE_UNAUTHORIZED } from './http_socket.js';
 import { SENT_AWAY_MS } from './node_list.js';
 
 const TOKEN_MS = 30_000; // time limit for the application's function
@@ -51,7 +51,8 @@ export class Connection {
   #pingedAt = 0;
   #isSlow = false; // no answer came in time since the last silent connection
   #connectedAt = -1;
-  #hadToken = true; // at the last `welcome`. Before the first one, it may have
+  /** At the last `welcome`. @type {boolean | undefined} */
+  #hadToken;
 
   /** @param {import('./inkmesh_client.js').InkmeshClient} inkmesh */
   constructor(inkmesh) {
@@ -120,14 +121,16 @@ export class Connection {
 
   /**
    * Whether a close code means that the client has no access. A proxy's refusal counts only if the proxy may be the source of the token.
-   * Other proxies refuse HTTP requests although they let handshakes through.
+   * Other proxies refuse HTTP requests although they let handshakes through, and filters answer everything with 403. So before the
+   * first `welcome`, only 401 counts.
    *
    * @param {number | undefined} code
    */
   isRefusal(code) {
-    return (
-      code === CLOSE_UNAUTHORIZED || (code === CLOSE_PROXY_REFUSES && this.#hadToken && !this.#inkmesh._token._given)
-    );
+    if (code === CLOSE_UNAUTHORIZED) return true;
+    if (this.#inkmesh._token._given) return false;
+    if (code === CLOSE_PROXY_UNAUTHORIZED) return this.#hadToken !== false;
+    return code === CLOSE_PROXY_FORBIDDEN && this.#hadToken === true;
   }
 
   // ---- an attempt ---------------------------------------------------------------------------------------------------

@@ -9,19 +9,21 @@ const PERMANENT = ['bad_message', 'bad_channel', 'forbidden', 'op_reused', 'dele
  *
  * @typedef {object} Outcome
  * @property {number} [status] Undefined if no answer has come.
- * @property {Record<string, any>} body The JSON of the answer. Empty for events, and for what a proxy has answered in another form.
+ * @property {Record<string, any>} body The JSON of the answer. Empty for events, and for errors that are a proxy's doing.
  * @property {boolean} [isSilent] The call has ended because nothing arrived in time.
  */
 
 /** Whether a node has refused a request permanently. @param {Outcome} outcome */
-export const isPermanent = ({ body: { code, message } }) =>
+export const isPermanent = ({ body: { type, code, message } }) =>
   // A wrong setting `origins` is the operator's to correct. Until then, strokes wait, as they do behind a refused handshake.
-  PERMANENT.includes(code) && !/see origins/.test(message);
+  type === 'error' && PERMANENT.includes(code) && !/see origins/.test(message);
 
 /** One HTTP request with a time limit for silence. It never rejects. */
 export class HttpCall {
   /** The longest wait for the answer, and for each next part of it. It may be changed while events arrive. */
   silenceMs;
+  /** The longest wait for the rest of an event that has begun. */
+  restMs = Infinity;
   #network;
   #end = new AbortController();
 
@@ -37,7 +39,7 @@ export class HttpCall {
   }
 
   /**
-   * @param {string} url
+   * @param {string} url Without `body`, it has a query.
    * @param {{token?: string, body?: string}} request With `body`, it is a POST.
    * @param {(message: any) => void} [onEvent] The answer has server-sent events. Gets the JSON of each.
    * @returns {Promise<Outcome>}
@@ -53,11 +55,12 @@ export class HttpCall {
     });
     silence.set(this.silenceMs);
     try {
-      const answer = await fetch(url, {
+      // A unique address passes caches, and does not wait for an equal request of another tab. With the option `cache`, browsers
+      // would repeat the CORS preflight for each request.
+      const answer = await fetch(body ? url : `${url}&${Math.random()}`, {
         method: body ? 'POST' : 'GET',
         body,
         headers: token ? { authorization: `Bearer ${token}` } : {},
-        cache: 'no-store', // otherwise browsers let a request wait for an equal one of another tab
         signal,
       });
       outcome.status = answer.status;
@@ -72,9 +75,9 @@ export class HttpCall {
         }
         if (text.length > TEXT_LENGTH_MAX) this.abort();
         if (signal.aborted) return outcome;
-        silence.set(this.silenceMs);
+        silence.set(Math.min(this.silenceMs, text ? this.restMs : Infinity));
       }
-      if (!hasEvents) outcome.body = JSON.parse(text) ?? {};
+      if (!hasEvents) outcome.body = answer.ok ? (JSON.parse(text) ?? {}) : errorOf(JSON.parse(text), token);
     } catch {
       this.abort(); // the outcome tells how far it came
     } finally {
@@ -82,6 +85,19 @@ export class HttpCall {
     }
     return outcome;
   }
+}
+
+/**
+ * A node's error as a WebSocket would get it. Empty if a proxy has answered, or has removed the token.
+ *
+ * @param {any} json
+ * @param {string} [token] Of the request.
+ */
+function errorOf(json, token) {
+  if (json?.type !== 'error') return {};
+  if (token && /a token is required|without a token/.test(json.message)) return {};
+  // Over HTTP, an anonymous client that lacks one right gets 401, although it may stay connected.
+  return /without a token/.test(json.message) ? { ...json, code: 'forbidden' } : json;
 }
 
 /** The text of an answer as it arrives, or at once if this fetch() has no streams. @param {Response} answer */

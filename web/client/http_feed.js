@@ -6,7 +6,7 @@ const QUERIES = [{}, { once: 1 }, { once: 1, wait: 0 }];
 const STREAM = 0;
 const SHORT_POLL = 2;
 
-const FIRST_EVENT_MS = 2_500; // a stream that is silent so long at its start is being held back
+const HELD_MS = 2_500; // a stream that is silent so long at its start, or within an event, is being held back
 const SILENCE_MS = 12_000; // nodes send something every 8 s
 const WORSE_WAY_MS = 10 * 60_000; // then a stream is tried again
 const POLL_MS = 1_000; // between requests that bring nothing
@@ -152,9 +152,9 @@ export class Feed {
     const fields = { ...QUERIES[way], ...start };
     // Distant nodes confirm a round trip later that nothing is missing. A poll reports that only when its wait ends.
     if (fields.once && this.#complete === false) fields.wait = 1;
-    const query = new URLSearchParams();
-    for (const name in fields) if (fields[name] !== undefined && fields[name] !== null) query.set(name, fields[name]);
-    const call = (this.#call = new HttpCall(link.network, way === STREAM ? FIRST_EVENT_MS : SILENCE_MS));
+    const query = new URLSearchParams(Object.entries(fields).filter(([, value]) => (value ?? null) !== null));
+    const call = (this.#call = new HttpCall(link.network, way === STREAM ? HELD_MS : SILENCE_MS));
+    call.restMs = call.silenceMs;
     /** @type {Partial<Reading>} */
     const reading = {};
     this.#isHeld = way < SHORT_POLL;
@@ -163,7 +163,7 @@ export class Feed {
     const outcome = await call.run(url, { token: link.token }, (message) => {
       this.#take(message, reading);
       if (reading.isLive) call.silenceMs = SILENCE_MS;
-      if (reading.isBehind || (reading.isLive && way === SHORT_POLL && !query.has('once'))) call.abort();
+      if (reading.isBehind || (reading.isLive && way === SHORT_POLL && !fields.once)) call.abort();
     });
     this.#isHeld = false;
     return { ...outcome, ...reading };

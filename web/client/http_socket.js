@@ -1,11 +1,13 @@
+import { isTemporary } from './errors.js';
 import { HttpCall, isPermanent } from './http_call.js';
 import { Feed } from './http_feed.js';
 import { httpUrl } from './node_list.js';
 import { SLOWEST } from './outbox.js';
 
 export const CLOSE_UNAUTHORIZED = 4401;
-/** Not of the protocol: something else than a node has answered with 401 or 403. */
-export const CLOSE_PROXY_REFUSES = 4403;
+/** Not of the protocol: something else than a node has answered with 401, or with 403. */
+export const CLOSE_PROXY_UNAUTHORIZED = 4491;
+export const CLOSE_PROXY_FORBIDDEN = 4493;
 const CLOSE_LOST = 1006;
 const WELCOME_MS = 30_000; // the connection has shorter limits of its own
 const ACK_MS = 12_000; // nodes answer within 10 s
@@ -20,14 +22,15 @@ const ACK_MS = 12_000; // nodes answer within 10 s
  * @returns {any} Undefined if there is none.
  */
 export function socketOverHttp(WebSocket, network, isPlain) {
-  const has = (/** @type {string} */ name) => WebSocket && Object.hasOwn(WebSocket, name);
-  if (has('overHttp')) {
+  if (WebSocket?.overHttp) {
+    if (!isPlain && !Object.hasOwn(WebSocket, 'overHttp')) return undefined;
     return WebSocket.overHttp((/** @type {any} */ inner, /** @type {typeof globalThis.fetch} */ fetch) =>
       socketOverHttp(inner, { ...network, fetch }, isPlain),
     );
   }
-  // Implementations, such as the package `ws`, define the constants themselves.
-  if (!(isPlain || WebSocket === globalThis.WebSocket || has('OPEN'))) return undefined;
+  // The package `ws`. Its subclasses only inherit the constants, and wrappers copy only what browsers have.
+  const isWs = WebSocket?.prototype?.pong && Object.hasOwn(WebSocket, 'OPEN');
+  if (!(isPlain || isWs || WebSocket === globalThis.WebSocket)) return undefined;
   return class extends HttpSocket {
     /** @param {string} url */
     constructor(url) {
@@ -37,7 +40,8 @@ export function socketOverHttp(WebSocket, network, isPlain) {
 }
 
 /**
- * Speaks the client protocol like a WebSocket, but with HTTP requests. It drops signals, and lists nobody in presence.
+ * Speaks the client protocol like a WebSocket, but with HTTP requests. It drops signals, and lists nobody in presence. Publishes can
+ * overtake each other, so the outbox sends one at a time.
  *
  * `GET /welcome` answers `hello`, `ping` and `token`. It also decides whether the failure of another request ends the connection.
  */
@@ -61,13 +65,6 @@ class HttpSocket {
   #calls = new Set();
   /** @type {Promise<Record<string, any> | undefined> | undefined} */
   #checking;
-  /**
-   * By op, in the order of sending. The first one is on its way. `ids` has those of all requests for it, because the outbox repeats a
-   * publish that waits here for long.
-   *
-   * @type {Map<number, {message: Record<string, any>, ids: number[]}>}
-   */
-  #publishes = new Map();
 
   /** @param {string} url The node's WebSocket address. @param {import('./http_call.js').Network} network */
   constructor(url, network) {
@@ -92,7 +89,7 @@ class HttpSocket {
       void this.#check().then((welcome) => welcome && this.#deliver(welcome));
     } else if (type === 'ping') void this.#check().then(() => this.#deliver({ type: 'pong' }));
     else if (type === 'token') void this.#renew(message);
-    else if (type === 'publish') this.#publish(message);
+    else if (type === 'publish') void this.#publish(message);
     else if (type === 'presence') queueMicrotask(() => this.#deliver({ type, id, channel, clients: [], total: 0 }));
     else if (type === 'subscribe' || type === 'unsubscribe') {
       this.#feeds.get(channel)?.close();
@@ -116,10 +113,9 @@ class HttpSocket {
   #fail({ status, body } = { body: {} }) {
     if (this.readyState !== 1) return;
     this.close();
-    const isProxy = (status === 401 || status === 403) && body.type !== 'error';
-    const other = body.code === 'unauthorized' ? CLOSE_UNAUTHORIZED : CLOSE_LOST;
-    const reason = isProxy ? `a proxy answers with status ${status}` : body.message;
-    this.onclose?.({ code: isProxy ? CLOSE_PROXY_REFUSES : other, reason });
+    const byProxy = !body.type && { 401: CLOSE_PROXY_UNAUTHORIZED, 403: CLOSE_PROXY_FORBIDDEN }[status];
+    if (byProxy) this.onclose?.({ code: byProxy, reason: `a proxy answers with status ${status}` });
+    else this.onclose?.({ code: body.code === 'unauthorized' ? CLOSE_UNAUTHORIZED : CLOSE_LOST, reason: body.message });
   }
 
   /** @param {string} path @param {{token?: string, body?: string}} request @param {number} ms */
@@ -131,9 +127,12 @@ class HttpSocket {
     return outcome;
   }
 
-  /** @param {string | undefined} token */
-  #greet(token) {
-    return this.#request(`welcome?client=${this.#name}`, { token }, WELCOME_MS);
+  /** @param {string | undefined} token @returns {Promise<import('./http_call.js').Outcome>} */
+  async #greet(token) {
+    const outcome = await this.#request(`welcome?client=${this.#name}`, { token }, WELCOME_MS);
+    const { client = this.#name, token_expires_in_s: seconds } = outcome.body;
+    // Only access control makes names longer. So a proxy has removed the token, and this welcome is for an anonymous client.
+    return token && client !== this.#name && seconds === undefined ? { body: {} } : outcome;
   }
 
   /** Resolves with the node's `welcome`, or ends the connection. Calls at the same time share one request. */
@@ -161,32 +160,18 @@ class HttpSocket {
   }
 
   /** @param {Record<string, any>} message */
-  #publish(message) {
-    const waiting = this.#publishes.get(message.op);
-    if (waiting) waiting.ids.push(message.id);
-    else if (this.#publishes.set(message.op, { message, ids: [message.id] }).size === 1) void this.#post();
-  }
-
-  /** Posts the first publish, and then the next. Requests at the same time could overtake each other. */
-  async #post() {
-    const [first] = this.#publishes.values();
-    const { channel, op, retry, data, removes } = first.message;
+  async #publish({ id, channel, op, retry, data, removes }) {
     const body = JSON.stringify({ client: this.#name, op, retry, data, removes });
     const { token } = this.#link;
     const outcome = await this.#request(`channels/${channel}/strokes`, { token, body }, ACK_MS + body.length / SLOWEST);
     const { status, body: json } = outcome;
-    let [answer, answered] = [json, [first]];
+    let answer = json;
     if (status < 300 && json.channel === channel) answer = { ...json, type: 'ack' };
     else if (status === 413) answer = { type: 'error', code: 'too_large', message: json.message ?? 'for a proxy' };
-    else if (!isPermanent(outcome)) {
+    else if (!isPermanent(outcome) && !isTemporary(json.code)) {
       if (this.readyState === 1) await this.#check();
-      const code = json.code === 'rate_limited' || json.code === 'storage_full' ? json.code : 'unavailable';
-      answer = { ...json, type: 'error', code };
-      // All are sent again in their order. A full store still takes removals, so they may pass.
-      if (code !== 'storage_full') answered = [...this.#publishes.values()];
+      answer = { type: 'error', code: 'unavailable' };
     }
-    for (const { message } of answered) this.#publishes.delete(message.op);
-    if (this.#publishes.size > 0 && this.readyState === 1) void this.#post();
-    for (const id of answered.flatMap(({ ids }) => ids)) this.#deliver({ ...answer, id });
+    this.#deliver({ ...answer, id });
   }
 }

@@ -152,6 +152,7 @@ export class Outbox {
   /** The channel was deleted. Nodes refuse all publishes to it. */
   channelDeleted(channel, error) {
     for (const entry of this.waiting) if (entry.channel === channel) this.#refuse(entry, error);
+    this.pump();
   }
 
   /** A new connection: everything is sent again. */
@@ -183,13 +184,24 @@ export class Outbox {
     if (now < this.#pausedUntil) return this.#alarm.set(this.#pausedUntil - now);
     let next = Infinity;
     let outstanding = 0;
-    for (const entry of this.#entries.values()) {
+    for (const entry of this.#inkmesh._fallback.isOn ? this.#overHttp : this.#entries.values()) {
       if (++outstanding > OUTSTANDING_MAX || this.transitMs > TRANSIT_MS_MAX) break;
       this.transitMs += entry.bytes / SLOWEST;
       if (entry.dueAt <= now && !this.#send(entry, now)) return;
       next = Math.min(next, entry.dueAt);
     }
     if (next < Infinity) this.#alarm.set(next - now);
+  }
+
+  /**
+   * The publishes that may be on their way over HTTP, where requests overtake each other: only the first. The others stay unsent, so
+   * cancel() drops them at no cost. A full store still takes removals, so one of them may pass.
+   */
+  get #overHttp() {
+    const [first] = this.#entries.values();
+    const removal =
+      this.trouble === 'storage_full' && [...this.#entries.values()].find(({ data }) => data === undefined);
+    return [first, removal !== first && removal].filter(Boolean);
   }
 
   #send(entry, now) {

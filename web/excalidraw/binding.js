@@ -345,7 +345,7 @@ export class ExcalidrawBinding {
     const run = () => {
       this.#timers.delete(task);
       if (task === 'show') this.#show();
-      else if (task === 'store') this.#store((element, scene) => scene.isFinished(element), SLICE_MS);
+      else if (task === 'store') this.#storeFinished();
       else if (task === 'storeText') this.#store((element) => element.type === 'text', SLICE_MS);
       else if (task === 'tell') this.#tell();
       else if (task === 'point') this.#showPeople();
@@ -419,6 +419,19 @@ export class ExcalidrawBinding {
     }
     this.#later('show', SHOW_MS); // what was held back meanwhile
     this.#later('report', SHOW_MS);
+  }
+
+  /**
+   * Over HTTP, a version that is replaced on its way costs a further request for its removal, which others may see before the new version.
+   * So the next version of that element waits for the acknowledgement.
+   */
+  #storeFinished() {
+    const { phase, transport } = this.#client.state;
+    const posted = transport === 'http' && phase === 'connected' ? this.#client.waiting[0]?.data : undefined;
+    const postedId = /** @type {any} */ (posted)?.e?.id;
+    this.#store((element, scene) => element.id !== postedId && scene.isFinished(element), SLICE_MS);
+    const isLeft = [...this.#scenes.values()].some(({ changed }) => changed.some(({ id }) => id === postedId));
+    if (isLeft) this.#later('store', STORE_MS);
   }
 
   /** Hands over again what should be stored long since. */

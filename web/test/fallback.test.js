@@ -108,6 +108,69 @@ test('a proxy that holds answers back or cuts them gets the requests that pass i
   }
 });
 
+test('a proxy that passes blocks delays the end of a busy stream only once, and a cache delays nothing', async () => {
+  const { clock, network, got } = await open({ blockBytes: 4_096 });
+  for (const i of range(50)) network.append(CHANNEL, { data: i }); // the stream looks healthy
+  await clock.advance(3_000);
+  assert.deepEqual(got, range(50));
+  await clock.advance(20_000);
+  network.append(CHANNEL, { data: 50 });
+  await clock.advance(100);
+  assert.deepEqual(got, range(51));
+  const addresses = network.requests.map(({ address }) => address);
+  assert.equal(new Set(addresses).size, addresses.length);
+});
+
+test('a shape that changes faster than the round trip leaves no backlog', async () => {
+  const { clock, client, stored } = await open({ delayMs: () => 80 });
+  let op;
+  for (const i of range(300)) {
+    const last = op;
+    ({ op } = client.publish(CHANNEL, i));
+    client.cancel(last);
+    await clock.advance(16);
+    assert.ok(client.state.waiting <= 4);
+  }
+  await clock.advance(400);
+  assert.deepEqual([stored().filter(Number.isInteger).at(-1), client.state.waiting], [299, 0]);
+});
+
+test('a removal passes strokes that a full store refuses, and a deleted channel delays no other', async () => {
+  const intercept = ({ body }) => (body?.data === undefined ? undefined : refusal(507, 'storage_full'));
+  const { clock, network, client, stored } = await open({ intercept });
+  for (const i of range(100)) client.publish(CHANNEL, i);
+  client.publish(CHANNEL, undefined, { removes: { 'far~1': [[1, 1]] } });
+  await clock.advance(1_000);
+  assert.deepEqual(stored(), [undefined]);
+  network.intercept = () => undefined;
+  await clock.advance(3_000);
+  assert.deepEqual(stored(), [undefined, ...range(100)]);
+
+  client.publish(CHANNEL, 'late');
+  client.publish('other', 1);
+  network.broadcast(CHANNEL, { type: 'deleted', channel: CHANNEL });
+  await settle();
+  await clock.advance(100);
+  assert.equal(network.log('other').length, 1);
+});
+
+test('a portal or a filter that answers everything loses nothing, and is no refusal', async () => {
+  const gateway = () => Response.json({ code: 'unauthorized', message: 'log in' }, { status: 403 });
+  for (const intercept of [gateway, ...[200, 302, 403, 407, 429, 502].map((status) => () => ofProxy(status))]) {
+    const { clock, network, client, got, events } = await open({ intercept });
+    for (const i of range(2)) {
+      network.intercept = intercept;
+      for (const reader of network.readers) reader.cut();
+      const { acked } = client.publish(CHANNEL, i);
+      await clock.advance(4_000);
+      network.intercept = () => undefined;
+      await clock.advance(10_000);
+      await acked;
+    }
+    assert.deepEqual([got, events.filter((name) => name !== 'offline')], [[0, 1], []]); // prettier-ignore
+  }
+});
+
 test('1,000 publishes are posted once each and in order, also if the node slows them down', async () => {
   let count = 0;
   const intercept = ({ body }) => (body && ++count % 300 === 0 ? refusal(429, 'rate_limited') : undefined);
@@ -123,6 +186,7 @@ test("only a node's own refusal drops a publish", async () => {
   const { clock, network, client, stored } = await open();
   const kept = [ofProxy(403), ofProxy(502), ofProxy(200), Response.json({}), refusal(507, 'storage_full')];
   kept.push(refusal(403, 'forbidden', 'pages at this origin may not use the node: see origins'));
+  kept.push(Response.json({ code: 'forbidden', message: 'blocked by policy' }, { status: 403 }));
   const dropped = [refusal(403, 'forbidden'), refusal(409, 'op_reused'), ofProxy(413)];
   const codes = [];
   client.on('refused', (_, { code }) => codes.push(code));
@@ -212,6 +276,9 @@ test('tokens are renewed and replaced; a revoked one is refused', async () => {
   await clock.advance(9 * 60_000);
   assert.equal(network.requests.length, length);
 
+  const stripped = await open({ check: () => 'a token is required' }, { token: 'removed by a proxy' });
+  assert.deepEqual(stripped.events, []);
+
   const expired = await open({ check: () => 'expired' }, { token: 'old' });
   assert.deepEqual([expired.client.state.reason, expired.events], ['expired', ['unauthorized']]);
 });
@@ -242,20 +309,33 @@ test("a proxy's 401 or 403 is reported once if the token is the proxy's, and the
 
 test('HTTP goes around no wrapper of the WebSocket, and stays below the encryption', async () => {
   const subclass = ({ WebSocket }) => ({ WebSocket: class extends WebSocket {} });
+  const wrapper = ({ WebSocket }) => ({
+    WebSocket: class {
+      static OPEN = 1;
+
+      constructor(url) {
+        return new WebSocket(url);
+      }
+    },
+  });
   const layer = encrypted(await newKey({ crypto: webcrypto }), { crypto: webcrypto });
   for (const [options, transport] of [
     [subclass, 'websocket'],
     [async (network) => subclass(await layer(network)), 'websocket'],
+    [wrapper, 'websocket'],
     [{ fallback: false }, 'websocket'],
     [(network) => ({ ...subclass(network), fallback: true }), 'http'],
   ])
     assert.equal((await open({}, options)).client.state.transport, transport);
 
-  const { clock, network, client, got, stored } = await open({}, layer);
-  client.publish(CHANNEL, 'secret');
-  while (got.length === 0) await clock.advance(1); // encryption takes real time
-  assert.deepEqual([got, Object.keys(stored()[0])], [['secret'], ['sealed']]);
-  assert.doesNotMatch(JSON.stringify(network.requests), /secret/);
+  const forced = async (network) => ({ ...subclass(await layer(network)), fallback: true });
+  for (const options of [layer, forced]) {
+    const { clock, network, client, got, stored } = await open({}, options);
+    client.publish(CHANNEL, 'secret');
+    while (got.length === 0) await clock.advance(1); // encryption takes real time
+    assert.deepEqual([got, Object.keys(stored()[0])], [['secret'], ['sealed']]);
+    assert.doesNotMatch(JSON.stringify(network.requests), /secret/);
+  }
 });
 
 test('the channels of all tabs keep three requests open, those that were looked at last', async (context) => {

@@ -130,6 +130,15 @@ it('boards share shapes and images, survive a killed node, and return to a WebSo
   for (const window of [ann, bob]) assert.match(await people(window), OFF);
   assert.match(await detail(ann), OFF);
 
+  // A change that follows while the last one is posted is stored afterwards.
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await ann.page.route('**/strokes', (route) => released.then(() => route.continue()));
+  await Promise.all([ann.page.waitForRequest('**/strokes'), ann.change('first', { x: 11 })]);
+  await ann.change('first', { x: 22 });
+  release();
+  await bob.when('the second change', (elements) => elements.some(({ x }) => x === 22));
+
   await cluster.nodes[0].kill(); // the proxies have sent everything there
   await ann.add(shape('second'));
   await bob.add(shape('third'));

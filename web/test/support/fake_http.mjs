@@ -13,6 +13,8 @@ export class FakeHttp extends FakeNetwork {
   handshakes = 'refuse';
   /** The proxy passes on an answer only when it has ended. */
   holdsBack = false;
+  /** The proxy passes on an answer in blocks of this many bytes, and the rest at its end. */
+  blockBytes = 1;
   /** The proxy cuts answers after this time. */
   cutsAfterMs = Infinity;
   urlLengthMax = Infinity;
@@ -25,7 +27,7 @@ export class FakeHttp extends FakeNetwork {
   complete = true;
   /** Each answer is incomplete at first, and complete after this time. */
   completeAfterMs = Infinity;
-  /** @type {{host: string, path: string, query: URLSearchParams, token?: string, body?: object}[]} */
+  /** @type {{address: string, host: string, path: string, query: URLSearchParams, token?: string, body?: object}[]} */
   requests = [];
   /** The event requests that have not ended. */
   readers = new Set();
@@ -37,7 +39,9 @@ export class FakeHttp extends FakeNetwork {
     this.clock = clock;
     const network = this;
     this.WebSocket = class extends this.WebSocket {
+      // As in the package `ws`.
       static OPEN = 1;
+      pong() {}
 
       constructor(url, protocols) {
         super(url, protocols);
@@ -112,7 +116,7 @@ export class FakeHttp extends FakeNetwork {
     new Promise((resolve, reject) => {
       const { host, pathname: path, searchParams: query } = new URL(address);
       const token = headers?.authorization?.slice('Bearer '.length);
-      const request = { host, path, query, token, body: body && JSON.parse(body), signal };
+      const request = { address, host, path, query, token, body: body && JSON.parse(body), signal };
       this.requests.push(request);
       const fail = () => reject(new TypeError('Failed to fetch'));
       signal.addEventListener('abort', fail);
@@ -143,12 +147,16 @@ export class FakeHttp extends FakeNetwork {
       const isPoll = query.has('once');
       const timers = [];
       const after = (ms, run) => ms < Infinity && timers.push(this.clock.setTimeout(run, ms));
-      const write = (text) => {
-        const bytes = new TextEncoder().encode(text);
-        if (this.readers.has(reader)) for (const part of [bytes.slice(0, 9), bytes.slice(9)]) sink.enqueue(part);
+      let held = Buffer.alloc(0);
+      const write = (text, blockBytes = this.blockBytes) => {
+        held = Buffer.concat([held, Buffer.from(text)]);
+        const bytes = held.subarray(0, held.length - (held.length % blockBytes));
+        held = held.subarray(bytes.length);
+        if (bytes.length === 0 || !this.readers.has(reader)) return;
+        for (const part of [bytes.subarray(0, 9), bytes.subarray(9)]) sink.enqueue(part);
       };
       const finish = (isCut) => {
-        if (isCut) write('data: {"type":"stro');
+        write(isCut ? 'data: {"type":"stro' : '', 1);
         if (!this.readers.delete(reader)) return;
         for (const timer of timers) this.clock.clearTimeout(timer);
         if (isCut) sink.error(new TypeError('network error'));
@@ -166,7 +174,7 @@ export class FakeHttp extends FakeNetwork {
       signal.addEventListener('abort', reader.cut);
       if (signal.aborted) return reader.cut();
       if (!this.holdsBack) resolve(answer);
-      const start = Object.fromEntries([...query].map(([name, value]) => [name, JSON.parse(value)]));
+      const start = Object.fromEntries([...query].map(([name, value]) => [name, value && JSON.parse(value)]));
       const messages = this.#replay(channel, start, isPoll ? POLL_STROKES_MAX : Infinity);
       messages.forEach(event);
       const beat = () => {

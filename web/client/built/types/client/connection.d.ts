@@ -41,7 +41,8 @@ export class Connection {
     adopt(entry: import("./node_list.js").NodeEntry, socket: any, welcome: Record<string, any>): void;
     /**
      * Whether a close code means that the client has no access. A proxy's refusal counts only if the proxy may be the source of the token.
-     * Other proxies refuse HTTP requests although they let handshakes through.
+     * Other proxies refuse HTTP requests although they let handshakes through, and filters answer everything with 403. So before the
+     * first `welcome`, only 401 counts.
      *
      * @param {number | undefined} code
      */

@@ -1,14 +1,16 @@
-export function isPermanent({ body: { code, message } }: Outcome): boolean;
+export function isPermanent({ body: { type, code, message } }: Outcome): boolean;
 /** One HTTP request with a time limit for silence. It never rejects. */
 export class HttpCall {
     /** @param {Network} network @param {number} silenceMs */
     constructor(network: Network, silenceMs: number);
     /** The longest wait for the answer, and for each next part of it. It may be changed while events arrive. */
     silenceMs: number;
+    /** The longest wait for the rest of an event that has begun. */
+    restMs: number;
     /** No more events are passed on, and run() resolves soon. */
     abort(): void;
     /**
-     * @param {string} url
+     * @param {string} url Without `body`, it has a query.
      * @param {{token?: string, body?: string}} request With `body`, it is a POST.
      * @param {(message: any) => void} [onEvent] The answer has server-sent events. Gets the JSON of each.
      * @returns {Promise<Outcome>}
@@ -29,7 +31,7 @@ export type Outcome = {
      */
     status?: number;
     /**
-     * The JSON of the answer. Empty for events, and for what a proxy has answered in another form.
+     * The JSON of the answer. Empty for events, and for errors that are a proxy's doing.
      */
     body: Record<string, any>;
     /**

@@ -9,5 +9,6 @@
  */
 export function socketOverHttp(WebSocket: any, network: import("./http_call.js").Network, isPlain?: boolean): any;
 export const CLOSE_UNAUTHORIZED: 4401;
-/** Not of the protocol: something else than a node has answered with 401 or 403. */
-export const CLOSE_PROXY_REFUSES: 4403;
+/** Not of the protocol: something else than a node has answered with 401, or with 403. */
+export const CLOSE_PROXY_UNAUTHORIZED: 4491;
+export const CLOSE_PROXY_FORBIDDEN: 4493;
