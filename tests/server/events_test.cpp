@@ -154,7 +154,7 @@ TEST_F(EventStreams, AnIdleStreamGetsCommentsAndStays) {
   start();
   RawClient reader = client();
   const ConnId conn = open(reader, request_for(""));
-  for (MonotonicMs ms = 0; ms < 3 * settings.limits.idle_ms; ms += kCommentMs) {
+  for (MonotonicMs ms = 0; ms < MonotonicMs{3} * settings.limits.idle_ms; ms += kCommentMs) {
     advance_clock(Millis(kCommentMs));
     ASSERT_THAT(read_until(reader, ":\n\n"), HasSubstr("3\r\n:\n\n"));
   }

@@ -20,7 +20,7 @@ std::size_t search_budget(std::size_t count, std::size_t origins) {
 
 }  // namespace
 
-Ticket NewestStarts::find(Request request) {
+Ticket NewestStarts::find(Request&& request) {
   const Ticket ticket = turn_.next_ticket();
   Search& search = searches_.try_emplace(ticket, ticket, std::move(request)).first->second;
   waiting_.enter(search, search.request.share);

@@ -35,7 +35,7 @@ class NewestStarts : Basics {
   explicit NewestStarts(const Basics& basics) : Basics(basics) {}
 
   /// The caller has waited for the channel's history, and for Orphans::may_serve(). Returns a ticket for cancel().
-  Ticket find(Request request);
+  Ticket find(Request&& request);
   void cancel(Ticket ticket);
 
   /// At the end of a turn: starts waiting searches.
