@@ -294,7 +294,10 @@ void describe_tail(CLI::App& command, TailArguments& arguments) {
   add(*start, "--cursor", arguments.cursor, "After this cursor, which an earlier run has printed", "JSON");
   add(*start, "--since", arguments.since, "With strokes from this time on, in microseconds since 1970", "TIME")
       ->check(number_of("microseconds since 1970", 0, kNumberMax));
-  add(*start, "--last", arguments.last, "With the newest N strokes that are not removed", "N")
+  add(*start, "--last", arguments.last,
+      "At the Nth newest stroke, not counting removed ones. All later entries are printed, also removed strokes and "
+      "removals",
+      "N")
       ->check(number_of("strokes", 0, kLastMax));
   start->add_flag("--live", arguments.live, "With new strokes");
   start->require_option(0, 1);
