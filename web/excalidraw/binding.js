@@ -263,6 +263,11 @@ export class ExcalidrawBinding {
     this.#later('show', SHOW_MS);
   }
 
+  /** @internal This person's name for the history, unless presence tells it. @param {string | undefined} name */
+  set _author(name) {
+    this.#people.name = name;
+  }
+
   /** For Excalidraw's property `onPointerUpdate`. */
   pointerMoved({ pointer, button }) {
     if (this.#readOnly) return;

@@ -153,6 +153,11 @@ export class People {
     return this.#name || undefined;
   }
 
+  /** Counts while presence does not list this person, as over HTTP. */
+  set name(name) {
+    this.#name = name;
+  }
+
   /** The editor has forgotten what show() gave it. */
   refresh() {
     this.#isStale = true;

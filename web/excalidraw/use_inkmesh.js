@@ -3,7 +3,7 @@ import { useCallback, useEffect, useMemo, useRef, useState } from 'react';
 import { open, randomClient } from 'inkmesh-client';
 import { ExcalidrawBinding } from './binding.js';
 import { EditorSlot } from './editor_slot.js';
-import { mayWrite, mayWriteWithoutToken } from './rights.js';
+import { mayWrite, mayWriteWithoutToken, readClaims } from './rights.js';
 
 /**
  * All options of `open()` of inkmesh-client, and:
@@ -129,6 +129,10 @@ export function useInkmesh(channel, options = {}) {
   useEffect(() => {
     if (binding) binding.readOnly = readOnly;
   }, [binding, readOnly, tokenText]); // another token may allow what a node has refused
+
+  useEffect(() => {
+    if (binding) binding._author = readClaims(tokenText).name ?? name;
+  }, [binding, name, tokenText]);
 
   const wasDetached = useRef(false);
   wasDetached.current = isDetached;
