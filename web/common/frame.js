@@ -52,6 +52,7 @@ export class Frame {
   #placeholder;
   #isSignedOut = false;
   #isRecovering = false;
+  /** @type {boolean | undefined} */
   #isBlocked = false;
   #isText;
   #events = new Emitter();
@@ -146,15 +147,7 @@ export class Frame {
     const before = this.#shown?.[0].connection;
     if (this.#isSignedOut) state = { ...state, connection: 'refused', reason: undefined };
     this.#shown = [state, error];
-    if (state.waiting === 0) {
-      clearTimeout(this.#slowTimer);
-      [this.#isSlow, this.#slowTimer] = [false, undefined];
-    } else {
-      this.#slowTimer ??= setTimeout(() => {
-        this.#isSlow = true;
-        this.showState(...this.#shown);
-      }, SLOW_MS);
-    }
+    this.#watchWaiting(state.waiting === 0);
     const { connection, readOnly } = state;
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
@@ -162,8 +155,9 @@ export class Frame {
     if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
       void this.links.learn();
     const mark = describe(state, this.#texts, error, this.#isSlow);
-    if (this.#isBlocked && this.#isText && connection === 'offline' && !state.overdue)
-      mark.advice = mark.detail = this.#texts.needsWebSockets;
+    // In doubt, nobody is invited to write what may never be saved.
+    if (this.#isBlocked !== false && this.#isText && connection === 'offline' && !state.overdue)
+      mark.advice = mark.detail = this.#isBlocked ? this.#texts.needsWebSockets : '';
     if (this.#isBlocked && !this.#isText && isLive && !(mark.advice ?? mark.detail))
       mark.advice = mark.detail = this.#texts.overHttp;
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
@@ -176,7 +170,20 @@ export class Frame {
     if (connection === 'refused' && before !== 'refused') void this.#recover();
   }
 
-  /** @param {boolean} isBlocked HTTP works, but WebSockets do not. */
+  /** Notes when changes have been waiting for long. @param {boolean} isRestart The time counts from now on. */
+  #watchWaiting(isRestart) {
+    if (isRestart) {
+      clearTimeout(this.#slowTimer);
+      [this.#isSlow, this.#slowTimer] = [false, undefined];
+    }
+    if (this.#shown[0].waiting === 0) return;
+    this.#slowTimer ??= setTimeout(() => {
+      this.#isSlow = true;
+      this.showState(...this.#shown);
+    }, SLOW_MS);
+  }
+
+  /** @param {boolean | undefined} isBlocked HTTP works, but WebSockets do not. Undefined while that is only suspected. */
   showBlocked(isBlocked) {
     this.#isBlocked = isBlocked;
     this.showState(...this.#shown);
@@ -265,6 +272,12 @@ export class Frame {
     client.on('ack', showTitle);
     client.on('refused', showTitle);
     showTitle();
+
+    // A shape that is being dragged counts as waiting, but not for a node.
+    const noteGesture = (/** @type {PointerEvent} */ { buttons }) => {
+      if (buttons && !this.#isSlow && client.state.waiting === 0) this.#watchWaiting(true);
+    };
+    addEventListener('pointermove', noteGesture, true);
 
     const isOverHttp = () => client.state.transport === 'http';
     const showPeople = () => {

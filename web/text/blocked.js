@@ -7,17 +7,18 @@ const ANSWERS = 3;
 
 /**
  * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
- * @param {(isBlocked: boolean) => void} report Is called with true when nodes answer over HTTP but not to the provider, and with false
- *     when that ends.
+ * @param {(isBlocked: boolean | undefined) => void} report Is called with undefined when nodes begin to answer over HTTP but not to the
+ *     provider, with true when that has lasted, and with false when it ends.
  */
 export function watchBlocked(provider, report) {
   const socket = provider.configuration.websocketProvider;
   let isHeard = false;
   let answers = 0;
+  const verdict = () => (answers >= ANSWERS ? true : answers > 0 && undefined);
   const note = (/** @type {boolean} */ isReady) => {
-    const wasBlocked = answers >= ANSWERS;
+    const before = verdict();
     answers = isReady && !isHeard ? answers + 1 : 0;
-    if (wasBlocked !== answers >= ANSWERS) report(!wasBlocked);
+    if (verdict() !== before) report(verdict());
   };
   provider.on('message', () => {
     isHeard = true;

@@ -10,7 +10,7 @@ import { Cluster } from '../support/cluster.mjs';
 import { Child, freePort, until } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
 
-const OFF = /^Pointers and the list of people are off/;
+const OFF = /^Changes are still saved. Pointers and the list of people are off/;
 
 let cluster;
 let nginx;
@@ -63,6 +63,7 @@ async function startProxies() {
 
 const queryOf = (name) =>
   `&stay=1#token=${cluster.issuer.token({ 'drawing_*': 'write' }, { sub: name, name, rooms: { '*': 'write' } })}`;
+const admin = () => ({ authorization: `Bearer ${cluster.adminToken}` });
 const detail = ({ page }) => page.locator('.page-header .detail').textContent();
 const people = ({ page }) => page.locator('#avatars').getAttribute('aria-label');
 const transport = ({ page }) => page.evaluate(() => globalThis.inkmesh.client.state.transport);
@@ -81,7 +82,7 @@ after(async () => {
 });
 
 it('one proxy passes streams on, and the other holds them back', async () => {
-  const headers = { authorization: `Bearer ${cluster.adminToken}` };
+  const headers = admin();
   const end = new AbortController();
   const read = (proxy, query) => fetch(`${proxy}/channels/probe/events?${query}`, { headers, signal: end.signal });
   const firstPart = async (proxy) => (await (await read(proxy, '')).body.getReader().read()).value;
@@ -138,6 +139,9 @@ it('boards share shapes and images, survive a killed node, and return to a WebSo
   await ann.change('first', { x: 22 });
   release();
   await bob.when('the second change', (elements) => elements.some(({ x }) => x === 22));
+  const { strokes } = await (await fetch(`${holding}/channels/drawing_plan/strokes`, { headers: admin() })).json();
+  const authors = [...new Set(strokes.filter(({ data }) => data?.e).map(({ data }) => data.by))];
+  assert.deepEqual(authors.sort(), ['Ann', 'Bob'], "the history has the tokens' names, although there is no presence");
 
   await cluster.nodes[0].kill(); // the proxies have sent everything there
   await ann.add(shape('second'));
