@@ -76,7 +76,7 @@ class Error(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class History:
-    """`strokes` is the log of a drawing, with removals and gaps."""
+    """`strokes` is the log of a drawing, with removals and gaps. After history(last=N) it has only the newest N visible strokes."""
 
     strokes: list[dict[str, Any]]
     cursor: dict[str, int]
@@ -84,7 +84,8 @@ class History:
     complete: bool
 
     def visible(self) -> list[dict[str, Any]]:
-        """The strokes that people see, in painting order: without removed and replaced ones, and second copies. Needs the whole log."""
+        """The strokes that people see, in painting order: without removed and replaced ones, and second copies.
+        Needs a history that was read without a cursor."""
         removed: dict[str, list[list[int]]] = {}  # by origin: sorted ranges that do not overlap
         ranges = ((origin, *one) for stroke in self.strokes for origin, some in stroke.get("removes", {}).items() for one in some)
         for origin, first, last in sorted(ranges):
@@ -470,11 +471,23 @@ class Client:
         return self._nodes.call("POST", f"/channels/{_part(channel)}/strokes", self._retry_s,
                                 body=lambda is_repeat: {**stroke, "retry": is_repeat or op is not None})
 
-    def history(self, channel: str, *, cursor: dict[str, int] | None = None, partial: bool = False) -> History:
-        """All strokes of a drawing, or those after a cursor. With `partial`, an incomplete read is no Error."""
-        return self._history(channel, cursor or None, _flag("partial", partial), self._retry_s)
+    def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, partial: bool = False) -> History:
+        """All strokes of a drawing, or those after a cursor.
 
-    def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float) -> History:
+        last     only this number of the newest visible strokes, in painting order. A cursor that is not None overrides it
+        partial  an incomplete read is no Error"""
+        last, partial = _whole("last", last, "a number of strokes"), _flag("partial", partial)
+        if last is None or cursor or isinstance(cursor, dict):  # the cursor of a channel that was empty is {}
+            return self._history(channel, cursor or None, partial, self._retry_s)
+        try:
+            log = self._history(channel, None, partial, self._retry_s, last)
+        except Error as error:
+            if error.status != 400:  # nodes refuse a `last` above 10,000, and those of 0.4.0 refuse any
+                raise
+            log = self._history(channel, None, partial, self._retry_s)
+        return dataclasses.replace(log, strokes=log.visible()[-last:] if last else [])
+
+    def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float, last: int | None = None) -> History:
         def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
             page = _object_of(response, body)
             if "version" not in page:
@@ -485,9 +498,9 @@ class Client:
 
         strokes: list[dict[str, Any]] = []
         while True:
-            page = self._nodes.call("GET", _target(f"/channels/{_part(channel)}/strokes", cursor=cursor), retry_s, read)
+            page = self._nodes.call("GET", _target(f"/channels/{_part(channel)}/strokes", cursor=cursor, last=last), retry_s, read)
             strokes += page["strokes"]
-            cursor = page["cursor"]
+            cursor, last = page["cursor"], None
             if not page["more"]:
                 return History(strokes, page["cursor"], page["version"], page["complete"])
 
@@ -499,7 +512,7 @@ class Client:
 
         cursor  continues after an Event or a History. Unless it is None, it overrides since, last and live
         since   starts at this datetime, or at this `ts` in microseconds since 1970
-        last    starts at this number of the newest strokes that are not removed, up to 10,000
+        last    starts at this number of the newest strokes that are not removed, up to 10,000. Removed ones can still follow
         live    starts with new strokes
         stop    set it, from any thread, to end the generator. That takes up to 8 s, or `timeout_s` at a silent node
 

@@ -7,6 +7,7 @@
  * @typedef {object} Rules What a call makes of the fields of its options. The lists also match in snake case.
  * @property {string} call
  * @property {Record<string, Kind>} [options]
+ * @property {Record<string, Kind>} [ambiguousOptions] Records have such fields too. So they count only if all fields are listed here.
  * @property {string[]} [refused] The call would not do what these ask for.
  * @property {string[]} [ambiguous] The same, but records have such fields too. So they are refused only if all fields are listed here.
  * @property {string[]} [ignored] The result is right without them. They cause a warning, also only if all fields are listed here.
@@ -84,6 +85,13 @@ export function TIME(value, name) {
   return refuse(name, 'a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999');
 }
 
+/** @type {Kind} A number of strokes. False, as from `isChat && 50`, is none. */
+export function COUNT(value, name) {
+  if (value === false || value === '') return undefined;
+  const count = ['number', 'string', 'bigint'].includes(typeof value) ? Number(String(value).trim() || NaN) : NaN;
+  return count >= 0 && count < 2 ** 53 ? Math.floor(count) : refuse(name, 'a number of strokes');
+}
+
 /** @type {Kind} A prefix or a filter. False, as from `isAdmin && name`, is none. */
 export function NAME(value, name) {
   if (value === false) return undefined;
@@ -114,13 +122,15 @@ const asks = (name, value) =>
  * @param {any} given
  * @returns {Record<string, any>} Without the options that are null or undefined.
  */
-export function optionsOf({ call, options = {}, refused = [], ambiguous = [], ignored = [] }, given) {
+export function optionsOf(rules, given) {
+  const { call, options = {}, ambiguousOptions = {}, refused = [], ambiguous = [], ignored = [] } = rules;
   if (given === true || (typeof given === 'string' && given))
     warnOnce(`${call} ignores a ${typeof given} in place of an object with options`);
   if (!given || !['object', 'function'].includes(typeof given)) return {};
 
   const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
-  const isRecord = others.some((name) => ![refused, ambiguous, ignored].flat().includes(camelCase(name)));
+  const listed = [Object.keys(ambiguousOptions), refused, ambiguous, ignored].flat();
+  const isRecord = others.some((name) => !listed.includes(camelCase(name)));
   for (const name of others) {
     const isIn = (/** @type {string[]} */ list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
     if (isIn(refused) || (!isRecord && isIn(ambiguous)))
@@ -128,7 +138,8 @@ export function optionsOf({ call, options = {}, refused = [], ambiguous = [], ig
     if (!isRecord && isIn(ignored)) warnOnce(`${call} has no option ${name}, and ignores it`);
   }
   const read = {};
-  for (const [name, kind] of Object.entries(options)) {
+  const meant = Object.entries(ambiguousOptions).filter(([name]) => !isRecord && others.includes(name));
+  for (const [name, kind] of [...Object.entries(options), ...meant]) {
     const value = given[name] === undefined || given[name] === null ? undefined : kind(given[name], name);
     if (value !== undefined) read[name] = value;
   }

@@ -1,6 +1,6 @@
 // For each call: its options, and the few fields that it refuses or warns about. docs/apps/back_ends.md has the same lists.
 // An option that is also listed as ignored causes a warning in snake case.
-import { ANY, DURATION, FLAG, FUNCTION, NAME, TABLE, TIME, TIMER, refuse, warnOnce } from './arguments.js';
+import { ANY, COUNT, DURATION, FLAG, FUNCTION, NAME, TABLE, TIME, TIMER, refuse, warnOnce } from './arguments.js';
 
 /** @typedef {import('./arguments.js').Kind} Kind */
 /** @typedef {import('./arguments.js').Rules} Rules */
@@ -83,7 +83,8 @@ export const PUBLISH = {
 export const HISTORY = {
   call: 'history()',
   options: { cursor: TABLE, partial: FLAG },
-  ambiguous: [...RANGE, 'last', 'removed'],
+  ambiguousOptions: { last: COUNT },
+  ambiguous: [...RANGE, 'removed'],
   ignored: [...DEADLINES, 'limit'],
 };
 

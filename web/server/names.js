@@ -40,7 +40,7 @@ export const documentPathOfChannel = (channel) =>
 
 /**
  * @param {string} path
- * @param {Record<string, string | object | null | undefined>} query Empty values are left out, and objects become JSON.
+ * @param {Record<string, string | number | object | null | undefined>} query Empty values are left out, and objects become JSON.
  */
 export function withQuery(path, query) {
   const given = Object.entries(query)

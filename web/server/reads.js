@@ -6,11 +6,12 @@ import { CallError, objectOf } from './nodes.js';
 
 /** @typedef {import('./nodes.js').Nodes} Nodes */
 /** @typedef {{origin: string, seq: number, ts: number, client: string, op: number, user?: string, data: any}} Stroke */
+/** @typedef {{cursor?: Record<string, number>, last?: number, partial?: boolean, retryMs: number}} HistoryOptions */
 
 /**
  * @typedef {object} History
- * @property {Record<string, any>[]} strokes The log of the drawing, with removals and gaps.
- * @property {() => Stroke[]} visible The strokes that people see, in painting order. Needs the whole log.
+ * @property {Record<string, any>[]} strokes The log of the drawing, with removals and gaps. With `last`, only the newest visible strokes.
+ * @property {() => Stroke[]} visible The strokes that people see, in painting order. Needs a history that was read without a cursor.
  * @property {Record<string, number>} cursor
  * @property {string} version
  * @property {boolean} complete
@@ -38,10 +39,36 @@ const withoutVersion = () => new CallError('bad_answer', 'the answer has no vers
 /**
  * @param {Nodes} nodes
  * @param {string} channel
- * @param {{cursor?: Record<string, number>, partial?: boolean, retryMs: number}} options
+ * @param {HistoryOptions} options
  * @returns {Promise<History>}
  */
-export async function readHistory(nodes, channel, { cursor, partial, retryMs }) {
+export async function readHistory(nodes, channel, { last, ...options }) {
+  if (last === undefined || options.cursor) return readLog(nodes, channel, options);
+  const log = await readLog(nodes, channel, { ...options, last }).catch((error) => {
+    // Nodes refuse a `last` above 10,000, and those of 0.4.0 refuse any.
+    if (error instanceof CallError && error.status === 400) return readLog(nodes, channel, options);
+    throw error;
+  });
+  const strokes = last > 0 ? log.visible().slice(-last) : [];
+  return { ...log, strokes, visible: () => visibleOf(strokes) };
+}
+
+/** @param {any[]} strokes @returns {Stroke[]} */
+function visibleOf(strokes) {
+  const drawing = new Drawing();
+  drawing.add(strokes);
+  return [...drawing.strokes];
+}
+
+/**
+ * All pages that the nodes send. With `last`, they can have more strokes than that, and removed ones.
+ *
+ * @param {Nodes} nodes
+ * @param {string} channel
+ * @param {HistoryOptions} options
+ * @returns {Promise<History>}
+ */
+async function readLog(nodes, channel, { cursor, last, partial, retryMs }) {
   /** @param {import('./nodes.js').Answer} answer */
   const read = (answer) => {
     const page = objectOf(answer);
@@ -50,15 +77,11 @@ export async function readHistory(nodes, channel, { cursor, partial, retryMs }) 
     return page;
   };
   const strokes = [];
-  const visible = () => {
-    const drawing = new Drawing();
-    drawing.add(strokes);
-    return [...drawing.strokes];
-  };
+  const visible = () => visibleOf(strokes);
   for (;;) {
-    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor }), { retryMs, read });
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor, last }), { retryMs, read });
     strokes.push(...page.strokes);
-    cursor = page.cursor;
+    [cursor, last] = [page.cursor, undefined];
     if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
   }
 }

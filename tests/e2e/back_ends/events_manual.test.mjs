@@ -25,7 +25,7 @@ before(async () => {
   const local = page.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => cluster.nodes[node - 1].http);
   blocks = {};
   for (const [, language, code] of local.matchAll(/^```(\w+)\n(.*?)^```/gms)) (blocks[language] ??= []).push(code);
-  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['6 sh', '1 text', '1 js', '1 java', '1 python']);
+  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['6 sh', '1 text', '1 js', '2 python']);
 });
 after(() => cluster.stop());
 
@@ -72,13 +72,13 @@ it('curl follows, resumes at another node, and polls', async (test) => {
   }
 });
 
-it('EventSource, Java and Python get each stroke once although their node is killed', async (test) => {
+it('EventSource and both Python programs get each stroke once although their node is killed', async (test) => {
   const [ws1, ws2, ws3] = cluster.nodes;
   const nodes = cluster.nodes.map((node) => node.http);
-  await writeFile(path.join(cluster.folder, 'Follow.java'), blocks.java[0]);
-  await writeFile(path.join(cluster.folder, 'example.py'), blocks.python[0]);
+  await writeFile(path.join(cluster.folder, 'follow.py'), blocks.python[0]);
+  await writeFile(path.join(cluster.folder, 'example.py'), blocks.python[1]);
   await cp(path.join(projectRoot, 'web/python/inkmesh.py'), path.join(cluster.folder, 'inkmesh.py'));
-  const java = start(test, blocks.sh[3].replace('java ', 'java -XX:TieredStopAtLevel=1 '));
+  const plain = start(test, blocks.sh[3].replace('python3', PYTHON));
   const pythons = [start(test, `${PYTHON} example.py`)];
 
   const browser = await launch();
@@ -95,47 +95,51 @@ it('EventSource, Java and Python get each stroke once although their node is kil
   let isOver = false;
   test.after(() => (isOver = true));
   const follow = new Function('EventSource', 'console', `${blocks.js[0]} return follow;`)(EventSource, { warn: (error) => test.diagnostic(String(error)) });
-  const ended = [];
   await page.addScriptTag({ content: blocks.js[0] });
-  page.evaluate(`follow(${JSON.stringify(nodes)}, 'chat', getToken, onMessage)`).then(() => ended.push('Chromium'), (error) => ended.push(error));
-  follow(nodes, 'chat', () => (isOver ? forever : getToken()), (message) => inNode.push(message)).then(() => ended.push('npm'));
+  const errorOf = (following) => following.catch((error) => /cannot follow .*/.exec(error.message)?.[0] ?? error);
+  const inPage = (channel, token) => errorOf(page.evaluate(`follow(${JSON.stringify(nodes)}, '${channel}', ${token}, onMessage)`));
+  const ended = [inPage('chat', 'getToken'), errorOf(follow(nodes, 'chat', () => (isOver ? forever : getToken()), (message) => inNode.push(message)))];
+  const forChat = cluster.issuer.token({ chat: 'read' });
+  const refused = [inPage('a b', `() => '${cluster.adminToken}'`), inPage('other', "() => 'wrong'"), inPage('other', `() => '${forChat}'`)];
 
   const expected = ['Hello', 'Missed'];
+  /** The lists that a run of the library's example has printed. */
+  const listsOf = ({ stdout }) => [...stdout.matchAll(/^(\[.*)\n/gm)].map(([, list]) => JSON.parse(list.replaceAll("'", '"')));
   const received = () => ({
     Chromium: dataOf(inChromium),
     npm: dataOf(inNode),
-    Java: dataOf(messagesIn(java.stdout)),
-    Python: pythons.flatMap(({ stdout }) => stdout.match(/^\w+$/gm) ?? []),
+    urllib: dataOf(messagesIn(plain.stdout)),
+    library: listsOf(pythons.at(-1)).at(-1) ?? [],
   });
   async function allReceive(node, data) {
     expected.push(data);
-    await publish(node, data);
+    const ack = await publish(node, data);
     await until(`all have ${data}`, () => Object.values(received()).every((list) => list.includes(data)) || assert.fail(JSON.stringify(received())));
     for (const [name, list] of Object.entries(received())) assert.deepEqual(list.sort(), expected.toSorted(), name);
+    return ack;
   }
   await allReceive(ws1, 'Before');
   await ws1.kill();
-  await allReceive(ws3, 'Killed');
+  const { origin, seq } = await allReceive(ws3, 'Killed');
 
-  // The Python program restarts, and the tokens of the EventSources are revoked.
-  const { cursor } = await ws3.history('chat');
-  await until('the cursor is saved', async () => {
-    assert.deepEqual(JSON.parse(await readFile(path.join(cluster.folder, 'chat.cursor'), 'utf8')), cursor);
-    return true;
-  });
-  await pythons[0].stop('SIGKILL');
+  // The tokens of the EventSources are revoked.
   const end = new Date(Date.now() + 3_600_000);
   await Promise.all(Array.from({ length: tokens }, (_, n) => call(ws2, 'POST', '/revocations', { jti: `token${n + 1}`, until: end })));
   await until('the streams have ended', () => [inChromium, inNode].every((messages) => messages.some(({ code }) => code === 'unauthorized')));
-  pythons.push(start(test, `${PYTHON} example.py`));
   await allReceive(ws2, 'Revoked');
-  await until('Python has caught up', () => pythons[1].stdout.includes('caught up'));
 
+  // A removed message leaves the list of the running program, and a program that starts later never prints it.
+  await call(ws2, 'POST', '/channels/chat/strokes', { client: 'bob', op: ++ops, removes: { [origin]: [[seq, seq]] }, retry: true });
+  pythons.push(start(test, `${PYTHON} example.py`));
+  await until('both lists lack it', () => pythons.every((python) => listsOf(python).at(-1)?.includes('Killed') === false));
+  const left = expected.filter((data) => data !== 'Killed');
+  assert.deepEqual([listsOf(pythons[0]).at(-1), listsOf(pythons[1])[0]], [left, left]);
+
+  assert.deepEqual(await Promise.all(refused), ['a b: status 400', 'other: status 401', 'other: status 403'].map((text) => `cannot follow ${text}`));
   await call(ws2, 'DELETE', '/channels/chat');
-  await until('both have ended', () => ended.length === 2);
-  assert.deepEqual(ended.sort(), ['Chromium', 'npm']);
+  assert.deepEqual(await Promise.all(ended), Array(2).fill('cannot follow chat: status 410'));
   assert.deepEqual([inChromium, inNode].map((messages) => messages.at(-1).type), ['deleted', 'deleted']);
-  await follow([ws2.http], 'chat', () => (isOver ? forever : getToken()), assert.fail); // returns, although it gets no event
-  await pythons[1].exited;
+  await Promise.all([plain, ...pythons].map(({ exited }) => exited));
+  assert.match(plain.stderr, /HTTPError: HTTP Error 410/);
   assert.match(pythons[1].stderr, /inkmesh\.Error: deleted/);
 });

@@ -80,7 +80,8 @@ const REFUSED = [
   [/JSON/, "mesh.publish('a', 1, removes={'o': {(1, 1)}})", "mesh.publish('a', 1, { removes: new Map([['o', [[1, 1]]]]) })"],
   [/channel or room must/, 'mesh.history(7)', 'mesh.history(7)'],
   [/since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1, limit: 5 })"],
-  [/last/, "mesh.history('a', last=5)", "mesh.history('a', { last: 5 })"],
+  ...[['True', 'true'], ['-1', '-1'], ['secret', 'secret'], ["' '", "' '"], ['[5]', '[5]'], ['datetime.now()', 'new Date()'], ['1e999', 'Infinity']]
+    .map(([python, js]) => [/^last must/, `mesh.history('a', last=${python})`, `mesh.history('a', { last: ${js} })`]),
   [/^last must/, "mesh.events('a', last=True)"],
   [/^last must/, "mesh.events('a', last=-1)"],
   [/^since must/, "mesh.events('a', since=secret)"],

@@ -102,6 +102,35 @@ for (const language of LANGUAGES) {
       await library.call('publish', [channel, { n: 12 }], { removes: { [shapeOf(first)]: [[1, 1]] } });
       assert.deepEqual((await library.call('history', [channel])).visible.map(({ data }) => data.n).sort((a, b) => a - b), [0, 10, 11, 12]);
       assert.equal((await library.call('history', [channel], { cursor })).strokes.length, 2);
+      assert.deepEqual((await library.call('history', [channel], { last: 4 })).strokes, (await library.call('history', [channel])).visible);
+    });
+
+    it('reads exactly the newest visible strokes, also if a node sends more or refuses `last`', async (test) => {
+      const channel = `${language}_chat`;
+      const acks = [];
+      for (const text of ['first', 'hello', 'oops', 'bye']) acks.push(await library.call('publish', [channel, text]));
+      const { origin, seq } = acks[2];
+      const body = JSON.stringify({ client: 'c', op: 1, removes: { [origin]: [[seq, seq]] } });
+      assert.equal((await fetch(`${nodes[0]}/channels/${channel}/strokes`, { method: 'POST', body, headers: { authorization: `Bearer ${admin}` } })).status, 201);
+      const { visible: _, ...whole } = await library.call('history', [channel]);
+      const page = { ...whole, strokes: whole.strokes.toReversed(), more: false };
+      const mock = await mockServer(test, ({ pathname, searchParams }) => (
+        pathname.includes('/old/') && searchParams.has('last') ? [400, { code: 'bad_message', message: 'unknown parameter' }] : [200, page]));
+      const mocked = open([mock.url]);
+      test.after(() => mocked.kill());
+
+      const all = ['first', 'hello', 'bye'];
+      for (const [reader, name] of [[library, channel], [mocked, 'more'], [mocked, 'old']]) {
+        for (const [last, expected] of [[2, ['hello', 'bye']], ['1', ['bye']], [0, []], [4, all], [10_001, all]]) {
+          const { strokes, visible, cursor } = await reader.call('history', [name], { last });
+          assert.deepEqual([strokes.map(({ data }) => data), visible, cursor], [expected, strokes, whole.cursor], `${name}, last ${last}`);
+        }
+      }
+      assert.equal(mock.requests[0].target, '/channels/more/strokes?last=2');
+      const withoutEffect = [{ last: 1, cursor: {} }, { last: null }, { last: false }, { last: '' }];
+      if (language === 'JavaScript') withoutEffect.push({ id: 7, last: 1 }, { first: 'Ann', last: 'Lee' }); // the caller's own records
+      for (const options of withoutEffect) assert.deepEqual((await library.call('history', [channel], options)).strokes, whole.strokes);
+      await assert.rejects(library.call('history', ['a/b'], { last: 1 }), { code: 'bad_channel' });
     });
 
     it('reads, lists and deletes documents with any name', async () => {

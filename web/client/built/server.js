@@ -85,6 +85,11 @@ function TIME(value, name) {
   if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
   return refuse(name, "a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999");
 }
+function COUNT(value, name) {
+  if (value === false || value === "") return void 0;
+  const count = ["number", "string", "bigint"].includes(typeof value) ? Number(String(value).trim() || NaN) : NaN;
+  return count >= 0 && count < 2 ** 53 ? Math.floor(count) : refuse(name, "a number of strokes");
+}
 function NAME(value, name) {
   if (value === false) return void 0;
   return typeof value === "string" || Number.isFinite(value) ? String(value) : refuse(name, "one string");
@@ -95,12 +100,14 @@ function TABLE(value, name) {
 var camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
 var OFF_AT_ZERO = ["dryRun", "soft", "ifEmpty", "ifNotExists", "ephemeral", "removed", "since", "after", "ttl"];
 var asks = (name, value) => OFF_AT_ZERO.includes(name) ? isOn(value) : ![void 0, null, false, ""].includes(value);
-function optionsOf({ call, options = {}, refused = [], ambiguous = [], ignored = [] }, given) {
+function optionsOf(rules, given) {
+  const { call, options = {}, ambiguousOptions = {}, refused = [], ambiguous = [], ignored = [] } = rules;
   if (given === true || typeof given === "string" && given)
     warnOnce(`${call} ignores a ${typeof given} in place of an object with options`);
   if (!given || !["object", "function"].includes(typeof given)) return {};
   const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
-  const isRecord = others.some((name) => ![refused, ambiguous, ignored].flat().includes(camelCase(name)));
+  const listed = [Object.keys(ambiguousOptions), refused, ambiguous, ignored].flat();
+  const isRecord = others.some((name) => !listed.includes(camelCase(name)));
   for (const name of others) {
     const isIn = (list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
     if (isIn(refused) || !isRecord && isIn(ambiguous))
@@ -108,7 +115,8 @@ function optionsOf({ call, options = {}, refused = [], ambiguous = [], ignored =
     if (!isRecord && isIn(ignored)) warnOnce(`${call} has no option ${name}, and ignores it`);
   }
   const read = {};
-  for (const [name, kind] of Object.entries(options)) {
+  const meant = Object.entries(ambiguousOptions).filter(([name]) => !isRecord && others.includes(name));
+  for (const [name, kind] of [...Object.entries(options), ...meant]) {
     const value = given[name] === void 0 || given[name] === null ? void 0 : kind(given[name], name);
     if (value !== void 0) read[name] = value;
   }
@@ -178,7 +186,8 @@ var PUBLISH = {
 var HISTORY = {
   call: "history()",
   options: { cursor: TABLE, partial: FLAG },
-  ambiguous: [...RANGE, "last", "removed"],
+  ambiguousOptions: { last: COUNT },
+  ambiguous: [...RANGE, "removed"],
   ignored: [...DEADLINES, "limit"]
 };
 var DOCUMENT = {
@@ -579,7 +588,21 @@ function addNumbers(removes, more) {
 // server/reads.js
 var incomplete = () => new CallError("incomplete", "nodes that may have more do not answer");
 var withoutVersion = () => new CallError("bad_answer", "the answer has no version: it needs release 0.3.0");
-async function readHistory(nodes, channel, { cursor, partial, retryMs }) {
+async function readHistory(nodes, channel, { last, ...options }) {
+  if (last === void 0 || options.cursor) return readLog(nodes, channel, options);
+  const log = await readLog(nodes, channel, { ...options, last }).catch((error) => {
+    if (error instanceof CallError && error.status === 400) return readLog(nodes, channel, options);
+    throw error;
+  });
+  const strokes = last > 0 ? log.visible().slice(-last) : [];
+  return { ...log, strokes, visible: () => visibleOf(strokes) };
+}
+function visibleOf(strokes) {
+  const drawing = new Drawing();
+  drawing.add(strokes);
+  return [...drawing.strokes];
+}
+async function readLog(nodes, channel, { cursor, last, partial, retryMs }) {
   const read = (answer) => {
     const page = objectOf(answer);
     if (!page.version) throw withoutVersion();
@@ -587,15 +610,11 @@ async function readHistory(nodes, channel, { cursor, partial, retryMs }) {
     return page;
   };
   const strokes = [];
-  const visible = () => {
-    const drawing = new Drawing();
-    drawing.add(strokes);
-    return [...drawing.strokes];
-  };
+  const visible = () => visibleOf(strokes);
   for (; ; ) {
-    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor }), { retryMs, read });
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor, last }), { retryMs, read });
     strokes.push(...page.strokes);
-    cursor = page.cursor;
+    [cursor, last] = [page.cursor, void 0];
     if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
   }
 }
@@ -983,7 +1002,8 @@ var Client = class {
    * All strokes of a drawing, or those after a cursor.
    *
    * @param {string} channel
-   * @param {{cursor?: Record<string, number>, partial?: boolean}} [options] `partial`: an incomplete read is no error.
+   * @param {{cursor?: Record<string, number>, last?: number, partial?: boolean}} [options] `last`: only this number of the newest
+   *   visible strokes, in painting order. A cursor overrides it. `partial`: an incomplete read is no error.
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {

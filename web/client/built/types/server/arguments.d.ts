@@ -7,6 +7,7 @@ export function FUNCTION(value: any, name: string): any;
 export function DURATION(value: any, name: string): any;
 export function TIMER(value: any, name: string): any;
 export function TIME(value: any, name: string): any;
+export function COUNT(value: any, name: string): any;
 export function NAME(value: any, name: string): any;
 export function TABLE(value: any, name: string): any;
 /**
@@ -16,7 +17,7 @@ export function TABLE(value: any, name: string): any;
  * @param {any} given
  * @returns {Record<string, any>} Without the options that are null or undefined.
  */
-export function optionsOf({ call, options, refused, ambiguous, ignored }: Rules, given: any): Record<string, any>;
+export function optionsOf(rules: Rules, given: any): Record<string, any>;
 export const YEAR_10000_MS: number;
 export function isOn(value: unknown): boolean;
 /** @type {Kind} The node checks it, or nothing needs to. */
@@ -33,6 +34,10 @@ export type Kind = (value: any, name: string) => any;
 export type Rules = {
     call: string;
     options?: Record<string, Kind>;
+    /**
+     * Records have such fields too. So they count only if all fields are listed here.
+     */
+    ambiguousOptions?: Record<string, Kind>;
     /**
      * The call would not do what these ask for.
      */

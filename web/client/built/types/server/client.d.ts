@@ -67,11 +67,13 @@ export class Client {
      * All strokes of a drawing, or those after a cursor.
      *
      * @param {string} channel
-     * @param {{cursor?: Record<string, number>, partial?: boolean}} [options] `partial`: an incomplete read is no error.
+     * @param {{cursor?: Record<string, number>, last?: number, partial?: boolean}} [options] `last`: only this number of the newest
+     *   visible strokes, in painting order. A cursor overrides it. `partial`: an incomplete read is no error.
      * @returns {Promise<import('./reads.js').History>}
      */
     history(channel: string, options?: {
         cursor?: Record<string, number>;
+        last?: number;
         partial?: boolean;
     }): Promise<import("./reads.js").History>;
     /**

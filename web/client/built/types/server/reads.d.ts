@@ -1,14 +1,10 @@
 /**
  * @param {Nodes} nodes
  * @param {string} channel
- * @param {{cursor?: Record<string, number>, partial?: boolean, retryMs: number}} options
+ * @param {HistoryOptions} options
  * @returns {Promise<History>}
  */
-export function readHistory(nodes: Nodes, channel: string, { cursor, partial, retryMs }: {
-    cursor?: Record<string, number>;
-    partial?: boolean;
-    retryMs: number;
-}): Promise<History>;
+export function readHistory(nodes: Nodes, channel: string, { last, ...options }: HistoryOptions): Promise<History>;
 /**
  * @param {Nodes} nodes
  * @param {string} path
@@ -40,13 +36,19 @@ export type Stroke = {
     user?: string;
     data: any;
 };
+export type HistoryOptions = {
+    cursor?: Record<string, number>;
+    last?: number;
+    partial?: boolean;
+    retryMs: number;
+};
 export type History = {
     /**
-     * The log of the drawing, with removals and gaps.
+     * The log of the drawing, with removals and gaps. With `last`, only the newest visible strokes.
      */
     strokes: Record<string, any>[];
     /**
-     * The strokes that people see, in painting order. Needs the whole log.
+     * The strokes that people see, in painting order. Needs a history that was read without a cursor.
      */
     visible: () => Stroke[];
     cursor: Record<string, number>;
