@@ -6,9 +6,13 @@
 namespace inkmesh::node {
 namespace {
 
-/// With more waiting, the server's threads pause: the loop needs some milliseconds for so many.
-constexpr std::size_t kReadyItemsMax = 500;
-constexpr std::size_t kIdleItemsMax = 32;
+// The mailbox is first come, first served, so requests should wait in the server's fair queue instead. Bytes count too, because one
+// request with a long cursor takes as long as hundreds of strokes.
+
+/// With more waiting, the server's threads pause: the loop needs some milliseconds for so much.
+constexpr Mailbox<Mail>::Bounds kReadyBelow{500, std::size_t{1} << 20};
+/// With more waiting, the server serves clients in fair order.
+constexpr Mailbox<Mail>::Bounds kIdleBelow{32, std::size_t{64} << 10};
 
 }  // namespace
 
@@ -17,11 +21,11 @@ server::ServerSink Inbox::sink(Woken woken) {
   sink.control = [this, woken](server::ConnectionEvent&& event) {
     std::visit([&](auto&& one) { mail_.push(Event(std::forward<decltype(one)>(one)), woken); }, std::move(event));
   };
-  const auto takes = [this](std::size_t items_max) {
-    return !paused_.load(std::memory_order_relaxed) && mail_.size() < items_max;
+  const auto takes = [this](const Mailbox<Mail>::Bounds& below) {
+    return !paused_.load(std::memory_order_relaxed) && mail_.size() < below.items && mail_.bytes() < below.bytes;
   };
-  sink.idle = [takes] { return takes(kIdleItemsMax); };
-  sink.ready = [takes] { return takes(kReadyItemsMax); };
+  sink.idle = [takes] { return takes(kIdleBelow); };
+  sink.ready = [takes] { return takes(kReadyBelow); };
   sink.written = [this, woken](std::vector<SendCredit>&& written) { mail_.push(std::move(written), woken); };
   sink.request = [this, woken](server::Allowed<Event>&& request) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();

@@ -37,8 +37,8 @@ class Mailbox {
     {
       const MutexLock lock(mutex_);
       if (items_.size() >= bounds_.items) return false;
-      if (!items_.empty() && bytes_ + bytes > bounds_.bytes) return false;
-      bytes_ += bytes;
+      if (!items_.empty() && this->bytes() + bytes > bounds_.bytes) return false;
+      bytes_.store(this->bytes() + bytes, std::memory_order_relaxed);
       add(std::move(item));
       if (!wakes(woken)) return true;
     }
@@ -63,12 +63,16 @@ class Mailbox {
     const MutexLock lock(mutex_);
     items_.swap(out);
     size_.store(0, std::memory_order_relaxed);
-    bytes_ = 0;
+    bytes_.store(0, std::memory_order_relaxed);
     woken_ = false;
   }
 
   std::size_t size() const {
     return size_.load(std::memory_order_relaxed);
+  }
+  /// Of the waiting items that came by try_push().
+  std::size_t bytes() const {
+    return bytes_.load(std::memory_order_relaxed);
   }
 
  private:
@@ -89,7 +93,7 @@ class Mailbox {
   std::vector<Item> items_ GUARDED_BY(mutex_);
   /// Of items_, for readers without the lock. A consumer that misses a new item is woken after it was added.
   std::atomic<std::size_t> size_{0};
-  std::size_t bytes_ GUARDED_BY(mutex_) = 0;
+  std::atomic<std::size_t> bytes_{0};      ///< changed only with the lock
   bool woken_ GUARDED_BY(mutex_) = false;  ///< since the last take()
 };
 
