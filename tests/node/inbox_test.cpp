@@ -27,6 +27,22 @@ server::Allowed<Event> publish_of(std::size_t data_bytes) {
   return allowed(std::move(publish));
 }
 
+TEST(Inbox, AFewLongRequestsMakeTheServerQueueFairly) {
+  asio::io_context loop;
+  Inbox inbox(loop);
+  const server::ServerSink sink = inbox.sink(Woken::yes);
+  for (const bool is_ready : {true, false}) {
+    server::HttpRequest request;
+    request.last_event_id.assign(512 * std::size_t{1024}, 'x');
+    ASSERT_TRUE(sink.http(std::move(request)));
+    EXPECT_FALSE(sink.idle());
+    EXPECT_EQ(sink.ready(), is_ready);
+  }
+  std::vector<Mail> mail;
+  inbox.take_mail(mail);
+  EXPECT_TRUE(sink.idle());
+}
+
 TEST(Inbox, RefusesRequestsPastItsBytesAndTakesWhatTellsOfConnections) {
   asio::io_context loop;
   Inbox inbox(loop);
