@@ -54,9 +54,10 @@ Field field_of(std::string_view name) {
   return static_cast<Field>(i);
 }
 
-/// True for a number, also in quotes.
-bool looks_like_number(std::string_view json) {
-  return json != R"("")" && json.find_first_not_of("\"0123456789+-.eE") == std::string_view::npos;
+/// True for a number, and for digits in quotes.
+bool looks_like_number(const JsonSlice& value) {
+  if (value.kind != JsonKind::string) return value.kind == JsonKind::number;
+  return value.text.size() > 2 && value.text.find_first_not_of("0123456789", 1) == value.text.size() - 1;
 }
 
 /// The field with this key; `field_count`: unknown.
@@ -318,7 +319,7 @@ class Reader {
       return fail(ErrorCode::bad_message, "only one of cursor, since and live can be given");
     }
     // Up to 0.4.0 the field was ignored, so a program may use its name for something that is no count.
-    const bool has_last = has(last_strokes) && looks_like_number(slices_[last_strokes].text);
+    const bool has_last = has(last_strokes) && looks_like_number(slices_[last_strokes]);
     if (has_last && (has(since) || from_now))
       return fail(ErrorCode::bad_message, "only one of last, since and live can be given");
     if (has_last && !has(cursor)) {

@@ -231,7 +231,7 @@ TEST(ClientParse, Last) {
     expect_refused(subscribe + R"("last":)" + bad + "}", ErrorCode::bad_message, 1,
                    "last must be a whole number from 0 to 10000, in digits only");
   }
-  for (const char* no_count : {"null", "false", "true", "\"\"", "\"ann\"", "{}"}) {
+  for (const char* no_count : {"null", "false", "true", "\"\"", "\"ann\"", "\"2026-01-02\"", "\"1.2.3\"", "{}"}) {
     const auto ignored = parsed<Subscribe>(subscribe + R"("live":true,"last":)" + no_count + "}");
     EXPECT_EQ(ignored.start.kind, StartAt::Kind::live) << no_count;
   }
