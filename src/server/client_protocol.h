@@ -161,9 +161,6 @@ class ClientProtocol {
   /// Counts requests of a client that knows no errors. They are taken in any case. Returns how long the client has to pause then.
   std::uint32_t count_late(ClientState& client, CountsAs what, std::size_t count, MonotonicMs now_ms) const;
 
-  const NodeId& node() const {
-    return node_;
-  }
   const LimitSettings& limits() const {
     return limits_;
   }

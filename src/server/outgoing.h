@@ -12,10 +12,6 @@ namespace inkmesh::server {
 
 class CompressedFrames;
 
-constexpr bool is_binary(ConnId conn) {
-  return kind_of(conn) == ConnKind::binary;
-}
-
 /// What the events for a stream are.
 enum class EventKind : std::uint8_t {
   other,

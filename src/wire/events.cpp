@@ -1,6 +1,5 @@
 #include "wire/events.h"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <memory>

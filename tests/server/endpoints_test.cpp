@@ -145,7 +145,7 @@ TEST_F(Endpoints, FramesForAMixedAudienceReachThoseThatReadThem) {
   EXPECT_EQ(frame->payload, "bytes");
   std::map<ConnId, std::size_t> credit;
   for (const ConnId conn : *everyone)
-    credit[conn] = is_binary(conn) ? 7 : 5;
+    credit[conn] = kind_of(conn) == ConnKind::binary ? 7 : 5;
   EXPECT_TRUE(node.wait([&] { return node.written == credit; }));
 }
 
