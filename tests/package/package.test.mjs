@@ -18,7 +18,7 @@ const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-ti
 const strokes = async (url, channel = 'drawing_test') => JSON.parse(await inside(`curl -skf ${url}/channels/${channel}/strokes`)).strokes.length;
 const dpkg = (what) => machine.dpkg(what);
 /** The files and users that belong to inkmesh. */
-const traces = () => inside(`find /etc /var /run -xdev -name "*inkmesh*" -o -nouser -o -nogroup
+const traces = () => inside(`find /etc /var /var/tmp /run -xdev -name "*inkmesh*" -o -nouser -o -nogroup
   find /usr -maxdepth 4 -name "*inkmesh*"
   grep -h inkmesh /etc/passwd /etc/group /etc/shadow /etc/gshadow || true`);
 /** The upgrade has restarted the node in the background. */
