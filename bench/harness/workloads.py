@@ -83,6 +83,9 @@ WORKLOADS = [
     *(Workload(f"mesh-{drawings}", f"The same with {drawings:,} drawings", ["mesh", "--drawings", str(drawings), "--rate", "5"],
                nodes=3, servers_cpus="free", series=((LOAD, drawings),), short=False, seconds=40, warm=5)
       for drawings in (100, 600, 1000)),
+    # Socket.IO overloads two cores with more drawings. The compilers of Node.js need the long warm-up.
+    Workload("mesh-50", "The same with 50 drawings", ["mesh", "--drawings", "50", "--rate", "5"], nodes=3, servers_cpus="free",
+             short=False, seconds=10, warm=5),
     Workload("mesh-async", "The same 300 drawings, inkmesh with durability async",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", settings={"durability": "async"},
              short=False),
