@@ -74,6 +74,7 @@ struct StorageSettings {
 /// Limits of one node.
 struct LimitSettings {
   INKMESH_LIMIT_SETTINGS(INKMESH_SETTING_FIELD)
+  std::uint32_t back_end_publish_per_s = 2'000;  ///< has no key: a file that sets publish_per_s sets this too
 };
 
 /// Encrypts the connections of clients.
