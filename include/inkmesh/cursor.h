@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string_view>
 #include <utility>
-#include <vector>
 
+#include "inkmesh/small_vector.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -15,7 +15,7 @@ namespace inkmesh {
 class Cursor {
  public:
   /// Sorted. A tree would be slower: cursors of hundreds of origins are built and compared for each pull.
-  using Map = std::vector<std::pair<Origin, Seq>>;
+  using Map = SmallVector<std::pair<Origin, Seq>>;
 
   Cursor() = default;
   /// In any order. Of an origin that comes twice the last entry counts.

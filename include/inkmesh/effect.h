@@ -192,7 +192,7 @@ struct Append {
 /// Put these strokes in place of damaged records. A gap replaces all its numbers. Heads stay. Answered by Committed or AppendFailed.
 struct Repair {
   Ticket ticket = 0;
-  std::vector<StrokePtr> strokes;
+  Strokes strokes;
 };
 
 /// Delete the data of removed strokes of a channel, and put gaps in their place (model/gaps.h). Answered by

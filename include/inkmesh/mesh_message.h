@@ -179,7 +179,7 @@ struct HeadsWanted {
 
 struct Heads {
   using Entry = std::variant<Confirm, Offer, HeadsWanted>;
-  std::vector<Entry> entries;
+  SmallVector<Entry> entries;
 };
 
 /// Asks for the strokes past a cursor. Answered by StrokeRuns of at most kPullBytesMax, and one PullDone.

@@ -4,9 +4,9 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "inkmesh/range_set.h"
+#include "inkmesh/small_vector.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -46,7 +46,7 @@ inline Seq first_seq(const Stroke& stroke) {
 
 /// A stroke does not change once it is numbered. Threads share it.
 using StrokePtr = std::shared_ptr<const Stroke>;
-using Strokes = std::vector<StrokePtr>;
+using Strokes = SmallVector<StrokePtr>;
 
 /// True if a client published it, and may publish it again. Nodes also remove strokes by themselves: `client` is then the
 /// node's origin.

@@ -343,7 +343,7 @@ void Core::Parts::on(const Committed& event) {
   }
   subscriptions.on_duplicates(event.duplicates);
   witnesses.on_committed(event);
-  const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
+  const ChannelLogs::Batch strokes = logs.committed(event.ticket);
   pull_server.on_store_answered();
   delayed.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
@@ -368,7 +368,7 @@ void Core::Parts::on(const Committed& event) {
 
 void Core::Parts::on(const AppendFailed& event) {
   if (logs.store().answer(core::RepairDone{event.ticket, false})) return;
-  const std::vector<ChannelLogs::Appended> strokes = logs.take_back(event.ticket);
+  const ChannelLogs::Batch strokes = logs.take_back(event.ticket);
   pull_server.on_store_answered();
   if (strokes.empty()) return;
   const bool full = event.error == AppendError::full;
@@ -480,10 +480,10 @@ void Core::Parts::advance_passes() {
 ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
   using Need = ChannelLogs::Need;
   compaction.review(log);
-  note_busy(log);
+  if (ChannelLogs::is_unused(log, 0)) note_busy(log);
   const auto is_awaited = [this](const core::PeerProgress& progress) { return in_flight.awaits(progress); };
   // A node pushes only its own strokes.
-  const OriginLog* const own = log.find(logs.own());
+  const OriginLog* const own = log.find_own();
   if (own != nullptr && std::any_of(own->peers.begin(), own->peers.end(), is_awaited)) return Need::in_memory;
   return replication.is_owed(log) ? Need::owed : Need::none;
 }

@@ -215,7 +215,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   if (accepted == Accepted::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
   if (accepted == Accepted::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
   // Publishes may have waited for these strokes.
-  if (origin == logs.own() && log.own_back_by_ms != 0) delayed.resume();
+  if (origin_log.is_own() && log.own_back_by_ms != 0) delayed.resume();
 }
 
 void Core::Parts::on(NodeIx peer, const Fetch& fetch, ChannelLog& /*log*/) {

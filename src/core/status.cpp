@@ -157,7 +157,7 @@ CoreStatus Core::Parts::status() {
 void Core::Parts::note_busy(const ChannelLog& log) {
   core::BusyChannels::Entry* const entry = busy.find(log.hash);
   if (entry == nullptr || (log.name != entry->name && !is_document(log.name))) return;
-  const OriginLog* const own = log.find(logs.own());
+  const OriginLog* const own = log.find_own();
   entry->strokes.at(log.name == entry->name ? 0 : 1) =
       log.held() ? std::optional(own == nullptr ? 0 : own->committed()) : std::nullopt;
 }

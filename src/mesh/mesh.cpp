@@ -23,6 +23,8 @@
 namespace inkmesh::mesh {
 namespace {
 
+constexpr std::size_t kSpareFrameBytesMax = std::size_t{64} << 10;
+
 Listener::Received counters_of(const ClusterConfig& config) {
   Listener::Received counters;
   for (const NodeSettings& node : config.nodes)
@@ -74,6 +76,7 @@ struct Mesh::Impl {
   asio::steady_timer beat_timer;
   std::shared_ptr<int> alive = std::make_shared<int>();
   bool finished = false;
+  std::string spare_frame;  ///< the last frame that was sent, for its memory
   MeshStats stats;
 };
 
@@ -196,7 +199,9 @@ void Mesh::send(const SendFrame& effect) {
   Dialler& link = *peer->second.link;
   // If the link leads to another process by now, the core is about to get PeerDisconnected.
   if (!effect.epoch.empty() && effect.epoch != link.epoch()) return;
-  link.send(wire::encode(effect.frame));
+  std::string frame = wire::encode(effect.frame, std::move(impl_->spare_frame));
+  link.send(frame);
+  if (frame.capacity() <= kSpareFrameBytesMax) impl_->spare_frame = std::move(frame);
 }
 
 void Mesh::send(const SendGossip& effect) {

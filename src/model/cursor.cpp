@@ -60,7 +60,7 @@ void Cursor::set(const Origin& origin, Seq seq) {
   } else if (known) {
     it->second = seq;
   } else {
-    seqs_.emplace(it, origin, seq);
+    seqs_.insert(it, {origin, seq});
   }
 }
 
@@ -69,7 +69,7 @@ void Cursor::raise(const Origin& origin, Seq seq) {
   if (it != seqs_.end() && it->first == origin) {
     it->second = std::max(it->second, seq);
   } else if (seq != 0) {
-    seqs_.emplace(it, origin, seq);
+    seqs_.insert(it, {origin, seq});
   }
 }
 

@@ -10,9 +10,12 @@
 
 namespace inkmesh::core {
 
-/// The hash of one origin's head. 0 for seq 0.
+/// The hash of one origin's head. 0 for seq 0. `origin_hash`: channel_hash() of the origin's name.
+inline std::uint64_t head_hash(std::uint64_t origin_hash, Seq seq, std::uint64_t running_hash) {
+  return seq == 0 ? 0 : mix(origin_hash ^ mix(seq ^ mix(running_hash)));
+}
 inline std::uint64_t head_hash(const Origin& origin, Seq seq, std::uint64_t running_hash) {
-  return seq == 0 ? 0 : mix(channel_hash(origin) ^ mix(seq ^ mix(running_hash)));
+  return head_hash(channel_hash(origin), seq, running_hash);
 }
 
 /// The hash of all heads of a channel: equal copies have equal hashes. 0: there are none.

@@ -34,8 +34,8 @@ bool is_http_answer(const SendError& error) {
 
 class EffectVisitor {
  public:
-  EffectVisitor(EffectSink& sink, std::size_t effects, std::vector<Outgoing>& frames)
-      : sink_(sink), effects_(effects), frames_(frames) {}
+  EffectVisitor(EffectSink& sink, std::size_t effects, EffectBuffers& buffers)
+      : sink_(sink), effects_(effects), buffers_(buffers), frames_(buffers.frames) {}
 
   void operator()(SendSubscribed& subscribed) {
     answer(subscribed, EventKind::other, &subscribed.cursor);
@@ -116,6 +116,8 @@ class EffectVisitor {
   void finish() {
     if (!frames_.empty()) sink_.send_to_clients(std::move(frames_));
     frames_.clear();
+    buffers_.bytes.rewind();
+    buffers_.recipients.rewind();
     for (const SendGoAway& away : sent_away_)
       sink_.close_client(away.conn, away.reason);
   }
@@ -184,7 +186,7 @@ class EffectVisitor {
                       (last->credit_bytes > 0) == with_credit;
     if (!fits) {
       if (frames_.empty()) frames_.reserve(effects_);
-      buffer_ = std::make_shared<std::string>();
+      buffer_ = buffers_.bytes.take();
       frames_.push_back(Outgoing{to, buffer_, 0, 0, 0, kind, event});
     }
     ++frames_.back().messages;
@@ -193,12 +195,15 @@ class EffectVisitor {
 
   /// The list with this connection alone. Consecutive answers to one connection share it.
   const Recipients& only(ConnId conn) {
-    if (!one_ || one_->front() != conn) one_ = std::make_shared<const std::vector<ConnId>>(1, conn);
-    return one_;
+    if (one_ && one_->front() == conn) return one_;
+    auto list = buffers_.recipients.take();
+    list->push_back(conn);
+    return one_ = std::move(list);
   }
 
   EffectSink& sink_;
   const std::size_t effects_;
+  EffectBuffers& buffers_;
   std::vector<Outgoing>& frames_;
   std::shared_ptr<std::string> buffer_;  // of the last of `frames_`
   Recipients one_;
@@ -207,8 +212,8 @@ class EffectVisitor {
 
 }  // namespace
 
-void apply_effects(Effects& effects, std::vector<Outgoing>& frames, EffectSink& sink) {
-  EffectVisitor visitor(sink, effects.size(), frames);
+void apply_effects(Effects& effects, EffectBuffers& buffers, EffectSink& sink) {
+  EffectVisitor visitor(sink, effects.size(), buffers);
   for (Effect& effect : effects) {
     if (auto news = take_document_news(effect)) {
       sink.tell_documents(std::move(*news));

@@ -9,6 +9,7 @@
 #include "documents/documents.h"
 #include "inkmesh/effect.h"
 #include "node/http/http_routes.h"
+#include "node/recycler.h"
 #include "server/server.h"
 
 namespace inkmesh::node {
@@ -37,8 +38,15 @@ class EffectSink {
   virtual void halt(const Halt& halt) = 0;
 };
 
+/// The memory that apply_effects() keeps from one turn to the next.
+struct EffectBuffers {
+  std::vector<server::Outgoing> frames;  ///< empty between turns
+  Recycler<std::string> bytes;
+  Recycler<std::vector<ConnId>> recipients;
+};
+
 /// Applies a turn's effects in order and empties the list. Frames for clients also keep their order, but are sent
-/// together at the end. They are collected in `frames`, which is empty before and after, and keeps its memory for the next turn.
-void apply_effects(Effects& effects, std::vector<server::Outgoing>& frames, EffectSink& sink);
+/// together at the end.
+void apply_effects(Effects& effects, EffectBuffers& buffers, EffectSink& sink);
 
 }  // namespace inkmesh::node

@@ -167,7 +167,7 @@ void Loop::turn() {
   if (!parts_.config.webhooks.empty() && now_.monotonic_ms >= next_webhooks_ms_) check_webhooks();
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
-  apply_effects(effects_, frames_, *this);
+  apply_effects(effects_, effect_buffers_, *this);
   release_responses();
   // After the effects, which may have the last of the revocations that this node has missed.
   if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())
@@ -327,6 +327,7 @@ void Loop::step(Event&& event) {
 
 /// Also the events that came of the core's last effects.
 void Loop::step_documents() {
+  if (!documents_.has_events()) return;
   for (Event& event : documents_.take_events())
     step(std::move(event));
 }

@@ -153,10 +153,10 @@ class Loop : private EffectSink {
   std::uint64_t turn_us_ = 0;     ///< how long the last turn took
   std::size_t audience_max_ = 0;  ///< the most clients to which the last turn sent the same frames
   Effects effects_;
-  std::vector<server::Outgoing> frames_;  ///< a buffer of apply_effects()
-  Batch<Event> received_;                 ///< from peers
-  Batch<Event> answers_;                  ///< of the store
-  Batch<Mail> mail_;                      ///< from clients
+  EffectBuffers effect_buffers_;
+  Batch<Event> received_;  ///< from peers
+  Batch<Event> answers_;   ///< of the store
+  Batch<Mail> mail_;       ///< from clients
   FileTransfers files_;
   HeldResponses held_;
   RevocationCalls revocation_calls_;

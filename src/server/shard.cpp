@@ -271,12 +271,14 @@ void Shard::report_later(Connection& connection) {
 
 void Shard::report_all() {
   report_due_ = false;
-  for (const ConnId conn : std::exchange(to_report_, {})) {
+  credits_.reserve(credits_.size() + to_report_.size());
+  for (const ConnId conn : to_report_) {
     Connection* connection = find(conn);
     if (connection == nullptr) continue;
     connection->credit_pending = false;
     connection->report_credit();
   }
+  to_report_.clear();
 }
 
 void Shard::tell_credits() {

@@ -26,8 +26,10 @@ class Malformed : public cereal::Exception {
 /// Writes into a string of its own. Most fields have a few bytes, for which std::string::append() would take longer than the copy.
 class ByteWriter : public cereal::OutputArchive<ByteWriter, cereal::AllowEmptyClassElision> {
  public:
-  /// `bytes`: an estimate of the size.
-  explicit ByteWriter(std::size_t bytes) : OutputArchive(this), out_(bytes, '\0') {}
+  /// `bytes`: an estimate of the size. `spare`: a string whose memory is used.
+  explicit ByteWriter(std::size_t bytes, std::string spare = {}) : OutputArchive(this), out_(std::move(spare)) {
+    out_.resize(bytes);
+  }
 
   void byte(std::uint8_t value) {
     *room_for(1) = static_cast<char>(value);

@@ -125,7 +125,7 @@ constexpr std::size_t kDecodedBytesMax = 16 * kLinkFrameBytesMax;
 /// An estimate of a frame's size, so that it is built in one allocation.
 std::size_t bytes_of(const Frame& frame) {
   constexpr std::size_t stroke_bytes = 32;
-  constexpr std::size_t message_bytes = 256;
+  constexpr std::size_t message_bytes = 128;
   std::size_t bytes = message_bytes * (frame.messages.size() + 1);
   for (const LinkMessage& message : frame.messages) {
     if (const auto* run = std::get_if<StrokeRun>(&message)) {
@@ -140,8 +140,8 @@ std::size_t bytes_of(const Frame& frame) {
 }
 
 template <class Message>
-std::string encode_as(const Message& message, std::size_t bytes) {
-  ByteWriter ar(bytes);
+std::string encode_as(const Message& message, std::size_t bytes, std::string spare = {}) {
+  ByteWriter ar(bytes, std::move(spare));
   if (!std::is_same_v<Message, Frame>) ar.byte(kMeshVersion);
   ar(message);
   return ar.take();
@@ -189,8 +189,8 @@ bool is_outdated(std::string_view hello) {
   }
 }
 
-std::string encode(const Frame& frame) {
-  return encode_as(frame, bytes_of(frame));
+std::string encode(const Frame& frame, std::string spare) {
+  return encode_as(frame, bytes_of(frame), std::move(spare));
 }
 
 std::string encode(const Hello& hello) {

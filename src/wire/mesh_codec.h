@@ -16,7 +16,8 @@ extern const std::uint8_t kMeshVersion;
 
 /// A frame larger than kLinkFrameBytesMax is a mistake of the core: the receiver refuses it. A StrokeRun without
 /// strokes, with a gap in its seqs, or with strokes of several channels or origins ends the process.
-std::string encode(const Frame& frame);
+/// `spare`: an earlier result, whose memory is used again.
+std::string encode(const Frame& frame, std::string spare = {});
 std::string encode(const Hello& hello);
 std::string encode(const GossipMessage& message);
 std::string encode(const BackupRequest& request);

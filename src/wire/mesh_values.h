@@ -236,7 +236,9 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const StrokeRun& run) {
   const Stroke* before = nullptr;
   for (const StrokePtr& stroke : strokes) {
     // The receiver numbers strokes by their position: a missing one would give two strokes the same seq.
-    if (first_seq(*stroke) != expected || stroke->origin != run_origin || stroke->channel != run_channel) {
+    const bool is_of_run =
+        stroke == strokes.front() || (stroke->origin == run_origin && stroke->channel == run_channel);
+    if (first_seq(*stroke) != expected || !is_of_run) {
       const auto name = [](Seq seq, const Origin& origin, const Channel& channel) {
         return "seq " + std::to_string(seq) + " of " + origin + " in " + channel;
       };

@@ -62,7 +62,7 @@ struct Noted : EffectSink {
     order.emplace_back("halt " + halt.reason);
   }
 
-  std::vector<server::Outgoing> buffer;
+  EffectBuffers buffer;
   std::vector<std::string> order;
   std::vector<std::vector<server::Outgoing>> batches;
   std::vector<std::pair<ConnId, server::HttpResponse>> answers;

@@ -131,7 +131,7 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
       send_to_following(audience, std::move(part));
       break;
     }
-    part.strokes.assign(begin, end);
+    part.strokes = Strokes(begin, end);
     cursor = cursor_after(cursor, part.strokes);
     send_to_following(audience, std::move(part));
   }

@@ -44,7 +44,7 @@ void Orphans::tick() {
 
 // ---- removals -------------------------------------------------------------------------------------------------------
 
-void Orphans::on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates) {
+void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates) {
   for (const Channel& channel : duplicates)
     logs_.at(channel).suspect_duplicates();
   std::set<ChannelRef> changed;

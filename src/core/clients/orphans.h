@@ -41,7 +41,7 @@ class Orphans : Basics {
   }
 
   /// `duplicates`: see Committed.
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
+  void on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates);
   void tick();
 
  private:

@@ -38,6 +38,10 @@ class OriginLog {
   const Origin& origin() const {
     return *origin_;
   }
+  /// The origin is this process.
+  bool is_own() const {
+    return is_own_;
+  }
   Seq appended() const {
     return appended_;
   }
@@ -58,6 +62,10 @@ class OriginLog {
   /// After the last committed stroke.
   std::uint64_t running_hash() const {
     return hash_committed_;
+  }
+  /// Its part of ChannelLog::state_hash().
+  std::uint64_t head_hash() const {
+    return core::head_hash(origin_hash_, committed_, hash_committed_);
   }
   /// The stroke with that number, or the gap that contains it, while it is in memory, which is certain for those that are not
   /// committed; else null.
@@ -84,6 +92,8 @@ class OriginLog {
   friend struct ChannelLog;
 
   const Origin* origin_ = nullptr;
+  std::uint64_t origin_hash_ = 0;
+  bool is_own_ = false;
   bool is_active_ = false;  ///< in ChannelLog::active()
   bool in_trim_ = false;    ///< in ChannelLogs::to_trim_
   bool has_removals_ = false;
@@ -115,7 +125,8 @@ struct DuplicateSearch {
 };
 
 struct ChannelLog {
-  ChannelLog() = default;
+  /// `own`: this process as an origin. It must outlive the channel.
+  explicit ChannelLog(const Origin& own) : own_origin_(own) {}
   ChannelLog(const ChannelLog&) = delete;
   ChannelLog& operator=(const ChannelLog&) = delete;
 
@@ -150,6 +161,16 @@ struct ChannelLog {
   OriginLog& of(const Origin& origin);
   OriginLog* find(std::string_view origin);
   const OriginLog* find(std::string_view origin) const;
+  /// The same for this process, without a search.
+  OriginLog& of_own() {
+    return own_ == nullptr ? of(own_origin_) : *own_;
+  }
+  OriginLog* find_own() {
+    return own_;
+  }
+  const OriginLog* find_own() const {
+    return own_;
+  }
 
   /// The origins that are not idle, and some that have just become so, in order. An old channel has thousands of origins whose processes
   /// have ended, so work that is done for each stroke, turn or tick visits only these.
@@ -232,6 +253,8 @@ struct ChannelLog {
 
   void deactivate_idle();
 
+  const Origin& own_origin_;
+  OriginLog* own_ = nullptr;  ///< in `origins`
   std::vector<std::reference_wrapper<OriginLog>> active_;
   std::uint64_t committed_strokes_ = 0;
   std::array<std::unique_ptr<ChannelState>, kStates> states_;

@@ -58,7 +58,7 @@ bool ChannelCache::is_in_memory(const Channel& channel) const {
 }
 
 ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
-  auto log = std::make_unique<ChannelLog>();
+  auto log = std::make_unique<ChannelLog>(own_);
   log->name = std::move(name);
   log->hash = hash;
   log->withheld.has_no_history = has_no_history_ && has_no_history_(log->name);
@@ -82,11 +82,11 @@ void ChannelCache::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std
     channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
   if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
     unknown_hashes_.push_back({&log, &origin_log});
-  log.state_hash_ ^= head_hash(origin_log.origin(), origin_log.committed_, origin_log.hash_committed_);
+  log.state_hash_ ^= origin_log.head_hash();
   log.committed_strokes_ += seq - origin_log.committed_;
   origin_log.committed_ = seq;
   origin_log.hash_committed_ = running_hash;
-  log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
+  log.state_hash_ ^= origin_log.head_hash();
   held_channels_ += std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
 }
 
@@ -282,6 +282,7 @@ void ChannelCache::give_away(ChannelLog& log) {
   log.given_ = std::move(own);
   log.active_.clear();
   log.origins.clear();
+  log.own_ = nullptr;
   log.committed_strokes_ = log.state_hash_ = log.last_removal_ts_ = log.own_back_by_ms = 0;
   log.whereabouts_ = ChannelLog::Whereabouts::leaving;
   to_erase_.emplace_back(&log);

@@ -107,7 +107,7 @@ class ChannelCache {
   /// The channel lacks strokes that this process has numbered and then dropped with an extra copy. It must not number any until they are back.
   bool lacks_own(const ChannelLog& log) const {
     if (!log.given_) return false;
-    const OriginLog* const own = log.find(own_);
+    const OriginLog* const own = log.find_own();
     return log.given_->at(own_) > (own == nullptr ? 0 : own->appended());
   }
   /// Channels, since the start.

@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t kRecentStrokes = 64;
 /// Most turns append at most so many strokes.
 constexpr std::size_t kUsualItems = 4;
+/// So many active origins are compared one by one faster than they are searched in the tree.
+constexpr std::size_t kFewOrigins = 4;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
 /// In a channel that is never quiet, an origin keeps its recent strokes for this long, for clients that reconnect.
@@ -86,19 +88,28 @@ const PeerProgress* OriginLog::find_progress(NodeIx peer) const {
 }
 
 OriginLog& ChannelLog::of(const Origin& origin) {
-  const auto [it, made] = origins.try_emplace(origin);
-  if (made) it->second.origin_ = &it->first;
-  return it->second;
+  if (OriginLog* const found = find(origin)) return *found;
+  auto& [key, made] = *origins.try_emplace(origin).first;
+  made.origin_ = &key;
+  made.origin_hash_ = channel_hash(origin);
+  made.is_own_ = origin == own_origin_;
+  if (made.is_own_) own_ = &made;
+  return made;
 }
 
 OriginLog* ChannelLog::find(std::string_view origin) {
+  // Nearly every search is for one of a few active origins. Their last characters are random, and mostly tell them apart.
+  if (active_.size() <= kFewOrigins && !origin.empty()) {
+    for (OriginLog& active : active_) {
+      if (active.origin().back() == origin.back() && active.origin() == origin) return &active;
+    }
+  }
   const auto it = origins.find(origin);
   return it == origins.end() ? nullptr : &it->second;
 }
 
 const OriginLog* ChannelLog::find(std::string_view origin) const {
-  const auto it = origins.find(origin);
-  return it == origins.end() ? nullptr : &it->second;
+  return const_cast<ChannelLog*>(this)->find(origin);
 }
 
 void ChannelLog::activate(OriginLog& origin_log) {
@@ -195,7 +206,6 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
   if (next_.items.empty()) {
     next_.awaited_by = awaited_by;
     next_.items.reserve(kUsualItems);
-    appended_.reserve(kUsualItems);
   }
   next_.awaited_by = std::max(next_.awaited_by, awaited_by);
   next_.items.push_back(Append::Item{stroke, origin_log.hash_appended_});
@@ -204,7 +214,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
 
 StrokePtr ChannelLogs::number(ChannelLog& log, Stroke&& given) {
   require(log.is_known() && !lacks_own(log), "a node numbers a stroke only when it has all that it numbered before");
-  OriginLog& origin_log = log.of(own_);
+  OriginLog& origin_log = log.of_own();
   auto stroke = std::make_shared<Stroke>(std::move(given));
   stroke->channel = log.name;
   stroke->origin = own_;
@@ -239,7 +249,7 @@ ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log
     if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
     append(log, origin_log, stroke, from, awaited_by);
     const bool follows_visible = from != kFromFolder && origin_log.visible_ + 1 >= first_seq(*stroke);
-    if (stroke->origin == own_ || (follows_visible && !needs_op_check(log, *stroke))) origin_log.visible_ = stroke->seq;
+    if (origin_log.is_own() || (follows_visible && !needs_op_check(log, *stroke))) origin_log.visible_ = stroke->seq;
     if (stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
   }
   return Accepted::appended;
@@ -268,10 +278,10 @@ Strokes ChannelLogs::take_own(ChannelLog& log, const OriginLog& own) {
 
 // ---- the store's answers --------------------------------------------------------------------------------------------
 
-std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
+ChannelLogs::Batch ChannelLogs::committed(Ticket ticket) {
   if (waiting_.empty() || ticket < waiting_.front().ticket) return {};
   require(ticket == waiting_.front().ticket, "the store answers Appends in order");
-  std::vector<Appended> strokes = std::move(waiting_.front().strokes);
+  Batch strokes = std::move(waiting_.front().strokes);
   waiting_.pop_front();
   for (Appended& appended : strokes) {
     const Seq seq = appended.stroke->seq;
@@ -291,10 +301,10 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
   return strokes;
 }
 
-std::vector<ChannelLogs::Appended> ChannelLogs::take_back(Ticket ticket) {
+ChannelLogs::Batch ChannelLogs::take_back(Ticket ticket) {
   if (waiting_.empty() || ticket < waiting_.front().ticket || ticket > waiting_.back().ticket) return {};
-  std::vector<Appended> strokes;
-  const auto take = [&strokes](std::vector<Appended>& from) {
+  Batch strokes;
+  const auto take = [&strokes](Batch& from) {
     std::move(from.begin(), from.end(), std::back_inserter(strokes));
     from.clear();
   };
@@ -337,7 +347,7 @@ std::optional<KnownOp> ChannelLogs::pending_op(const Channel& channel, const Cli
 
 void ChannelLogs::trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep) {
   Seq done = std::min(origin_log.committed_, origin_log.visible_);
-  if (origin_log.origin() == own_) done = std::min(done, log.taken_);
+  if (origin_log.is_own()) done = std::min(done, log.taken_);
   while (origin_log.recent_.size() > keep && origin_log.recent_.front()->seq <= done) {
     recent_bytes_ -= stroke_bytes(*origin_log.recent_.front());
     origin_log.recent_.pop_front();

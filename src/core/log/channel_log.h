@@ -101,12 +101,13 @@ class ChannelLogs : public ChannelCache {
     std::uint64_t running_hash = 0;  ///< after the stroke
     bool became_visible = false;     ///< with its commit
   };
+  using Batch = SmallVector<Appended>;
   /// The strokes of that Append are committed now. Empty for an Append that was taken back.
-  std::vector<Appended> committed(Ticket ticket);
+  Batch committed(Ticket ticket);
 
   /// The store refused an Append, and with it every later one: their numbers are free again. All of their strokes;
   /// empty for a ticket that was taken back before. Those that were visible stay so until hide_uncommitted().
-  std::vector<Appended> take_back(Ticket ticket);
+  Batch take_back(Ticket ticket);
   static void hide_uncommitted(OriginLog& origin_log);
 
   // ---- unknown running hashes (running_hashes.h) --------------------------------------------------------------------
@@ -140,7 +141,7 @@ class ChannelLogs : public ChannelCache {
 
   struct AppendUnderWay {
     Ticket ticket = 0;
-    std::vector<Appended> strokes;
+    Batch strokes;
   };
 
   void append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from, AwaitedBy awaited_by);
@@ -155,7 +156,7 @@ class ChannelLogs : public ChannelCache {
   const std::uint64_t run_bytes_max_;
 
   Append next_;                         ///< the turn's strokes,
-  std::vector<Appended> appended_;      ///< and what is known of each
+  Batch appended_;                      ///< and what is known of each
   std::deque<AppendUnderWay> waiting_;  ///< given to the store, in order
   std::uint64_t waiting_bytes_ = 0;
   Ticket last_append_ = 0;

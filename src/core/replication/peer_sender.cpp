@@ -11,7 +11,7 @@ constexpr std::size_t kRunBytes = std::size_t{512} << 10;
 }  // namespace
 
 NewStrokes PeerSender::take_new(ChannelLog& log) {
-  OriginLog& own = log.of(logs_.own());
+  OriginLog& own = log.of_own();
   NewStrokes batch{log, own, ChannelLogs::take_own(log, own)};
   for (const StrokePtr& stroke : batch.strokes)
     batch.bytes += stroke_bytes(*stroke);
@@ -34,7 +34,7 @@ bool PeerSender::send(NodeIx peer, const NewStrokes& batch) {
 }
 
 void PeerSender::tell_head(NodeIx peer, ChannelLog& log) {
-  OriginLog* const own = log.is_known() ? log.find(logs_.own()) : nullptr;
+  OriginLog* const own = log.is_known() ? log.find_own() : nullptr;
   if (own == nullptr || own->committed() == 0) return;
   if (membership_.up(peer) && !copies_.has_all(peer, *own)) replication_.tell_head(peer, log, *own);
 }
@@ -44,7 +44,7 @@ void PeerSender::tick(const std::function<bool(NodeIx, const ChannelLog&)>& need
     std::set<ChannelRef>& skipped = skipped_[peer];
     if (skipped.empty() || !membership_.up(peer) || !in_flight_.has_room(peer) || interest_.is_unknown(peer)) continue;
     for (const ChannelRef& log : std::exchange(skipped, {})) {
-      if (needs(peer, *log)) replication_.tell_head(peer, *log, log->of(logs_.own()));
+      if (needs(peer, *log)) replication_.tell_head(peer, *log, log->of_own());
     }
   }
 }

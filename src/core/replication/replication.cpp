@@ -1,6 +1,7 @@
 #include "core/replication/replication.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/sorted.h"
 #include "core/cluster/timing.h"
@@ -88,7 +89,7 @@ void Replication::erase_offer(ChannelLog& log, const OpenOffer& offer) {
 
 // ---- what is committed here -----------------------------------------------------------------------------------------
 
-void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+void Replication::on_committed(const ChannelLogs::Batch& strokes) {
   for (const ChannelLogs::Appended& stroke : strokes) {
     ChannelLog& log = *stroke.log;
     OriginLog& origin_log = *stroke.origin_log;
@@ -134,7 +135,7 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
     if (from == kFromClient || node_of(origin) != cluster_.id(from)) return false;
     return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.peer(from).epoch);
   };
-  const bool is_source = origin == logs_.own() || from == kFromFolder;
+  const bool is_source = origin_log.is_own() || from == kFromFolder;
   if (!log.self_home && !is_source && !(log.homes.empty() && has_ended())) return;
   log.activate(origin_log);
   origin_log.head_update_queued = true;
@@ -144,7 +145,7 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
 // ---- what peers have committed --------------------------------------------------------------------------------------
 
 MonotonicMs Replication::offer_after_ms(NodeIx peer, const OriginLog& origin_log) const {
-  return (origin_log.origin() == logs_.own() ? kOfferOwnMs : kOfferOthersMs) + membership_.delay_ms(peer);
+  return (origin_log.is_own() ? kOfferOwnMs : kOfferOthersMs) + membership_.delay_ms(peer);
 }
 
 /// From now on the peer has to confirm what is committed here of the origin.
@@ -155,7 +156,6 @@ void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
   log.activate(origin_log);
   progress.due = origin_log.committed();
   progress.due_since_ms = turn_.ms();
-  const bool own = origin_log.origin() == logs_.own();
   const MonotonicMs offer_ms = turn_.ms() + offer_after_ms(peer, origin_log);
   OpenOffer* offer = find_offer(log, peer);
   if (offer == nullptr) {
@@ -164,7 +164,7 @@ void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
   }
   plan_offer(log, *offer, log.retried_acks != 0 ? turn_.ms() : offer_ms);
   offer->urgent = offer->urgent || log.retried_acks != 0;
-  if (own || log.retried_acks != 0) standins_.watch(log);
+  if (origin_log.is_own() || log.retried_acks != 0) standins_.watch(log);
 }
 
 void Replication::on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq) {
@@ -394,7 +394,7 @@ std::optional<MonotonicMs> Replication::add_offer(const ChannelLog& log, OpenOff
       continue;
     }
     offer.heads.set(origin, origin_log.committed());
-    offer.hash ^= head_hash(origin, origin_log.committed(), origin_log.running_hash());
+    offer.hash ^= origin_log.head_hash();
   }
   if (offer.heads.empty() && unknown.heads.empty()) return std::nullopt;
   open.urgent = false;
@@ -408,8 +408,7 @@ std::optional<MonotonicMs> Replication::add_offer(const ChannelLog& log, OpenOff
 }
 
 void Replication::send_head_updates() {
-  std::deque<Confirm> confirms;
-  std::vector<std::pair<NodeIx, const Confirm*>> to;
+  std::map<NodeIx, HeadsList> lists;
   for (; !head_updates_.empty() && turn_.ms() >= head_updates_.front().since_ms + kHeadsMs; head_updates_.pop_front()) {
     const ChannelRef log = head_updates_.front().log;
     states_.of(*log).head_update_queued = false;
@@ -420,26 +419,19 @@ void Replication::send_head_updates() {
       if (std::exchange(origin_log.head_update_queued, false))
         moved.emplace_back(origin_log.origin(), origin_log.committed());
     }
-    const Confirm& confirm = confirms.emplace_back(Confirm{log->name, Cursor(std::move(moved))});
+    const Confirm confirm{log->name, Cursor(std::move(moved))};
+    const auto tell = [&](NodeIx peer) {
+      if (membership_.up(peer)) lists.try_emplace(peer, links_, peer).first->second.add(confirm);
+    };
     const std::vector<NodeIx>& interested = interest_.interested(log->hash);
     for (const NodeIx peer : interested)
-      to.emplace_back(peer, &confirm);
+      tell(peer);
     for (const NodeIx home : log->homes) {
-      if (!std::binary_search(interested.begin(), interested.end(), home)) to.emplace_back(home, &confirm);
+      if (!std::binary_search(interested.begin(), interested.end(), home)) tell(home);
     }
   }
-  const auto by_peer = [](const auto& a, const auto& b) { return a.first < b.first; };
-  std::stable_sort(to.begin(), to.end(), by_peer);
-  for (auto it = to.begin(); it != to.end();) {
-    const NodeIx peer = it->first;
-    const auto end = std::upper_bound(it, to.end(), *it, by_peer);
-    HeadsList heads(links_, peer);
-    heads.reserve(static_cast<std::size_t>(end - it));
-    for (; it != end; ++it) {
-      if (membership_.up(peer)) heads.add(*it->second);
-    }
+  for (auto& [peer, heads] : lists)
     heads.finish();
-  }
 }
 
 void Replication::forget(ChannelLog& log) {

@@ -41,7 +41,7 @@ class Replication : Basics {
         states_(logs_) {}
 
   /// Strokes were committed here: confirms them to their senders, and watches that the homes store them.
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
+  void on_committed(const ChannelLogs::Batch& strokes);
   /// The turn tells the peer this node's head of the origin.
   void tell_head(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
   /// The peer has sent or offered the origin's strokes up to `seq`. Confirms them when they are committed, whichever peer they come from.

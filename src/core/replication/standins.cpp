@@ -39,7 +39,7 @@ std::optional<MonotonicMs> StandIns::awaited_since(NodeIx peer, const ChannelLog
     if (progress == nullptr || progress->due == 0) return;
     since = std::min(since.value_or(progress->due_since_ms), progress->due_since_ms);
   };
-  if (const OriginLog* own = log.find(logs_.own())) look_at(*own);
+  if (const OriginLog* own = log.find_own()) look_at(*own);
   if (log.retried_acks == 0) return since;
   for (const OriginLog& origin_log : log.active()) {
     if (!origin_log.pending_acks.empty()) look_at(origin_log);

@@ -247,8 +247,7 @@ void Compaction::plan_history(ChannelLog& log, MonotonicMs delay_ms) {
   plan(history_, log, delay_ms);
 }
 
-void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
-                              const std::vector<Channel>& duplicates) {
+void Compaction::on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates) {
   for (const Channel& channel : duplicates) {
     ChannelLog& log = logs_.at(channel);
     if (log.last_removal_ts() != 0) plan(log, turn_.scaled(kCompactSoonMs));

@@ -63,7 +63,7 @@ class Compaction : Basics {
     return drop_history_;
   }
   /// `duplicates`: see Committed.
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
+  void on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates);
   void tick();
   /// The history makes room for strokes: its oldest part goes early, and nothing goes there.
   void drop_history(bool drop) {

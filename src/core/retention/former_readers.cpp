@@ -20,7 +20,7 @@ constexpr std::size_t kNoticeRoundsMax = 32;
 
 }  // namespace
 
-void FormerReaders::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+void FormerReaders::on_committed(const ChannelLogs::Batch& strokes) {
   for (const ChannelLogs::Appended& appended : strokes) {
     const ChannelLog& log = *appended.log;
     if (log.self_home || appended.from == kFromClient || noticed_.lacks(log.hash)) continue;

@@ -32,7 +32,7 @@ class FormerReaders : Basics {
       : Basics(basics), catch_up_(catch_up), copies_(copies) {}
 
   /// Strokes can arrive after their notice, from a node that does not have the removal yet.
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
+  void on_committed(const ChannelLogs::Batch& strokes);
   /// A node of release 0.4.0 has sent the message Expunged in place of a notice.
   void on_expunged(const ChannelLog& log);
   void tick();

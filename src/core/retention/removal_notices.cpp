@@ -33,7 +33,7 @@ void RemovalNotices::add(ChannelLog& log) {
   }
 }
 
-void RemovalNotices::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+void RemovalNotices::on_committed(const ChannelLogs::Batch& strokes) {
   const auto is_notice = [this](const ChannelLogs::Appended& appended) { return appended.stroke == notice_; };
   if (notice_ == nullptr || std::none_of(strokes.begin(), strokes.end(), is_notice)) return;
   if (in_notice_.size() == kDrawingsPerNotice) write_ms_ = 0;

@@ -26,7 +26,7 @@ class RemovalNotices : Basics {
 
   /// The store has a permanent removal in the channel, for which this node may not have written a notice.
   void add(ChannelLog& log);
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
+  void on_committed(const ChannelLogs::Batch& strokes);
   void tick();
 
  private:

@@ -132,7 +132,7 @@ void DelayedEvents::on_op_found(OfClient& delayed, const OpFound& found) {
   resume(clients_.find(publish.conn));
 }
 
-void DelayedEvents::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+void DelayedEvents::on_committed(const ChannelLogs::Batch& strokes) {
   if (publishes_.empty()) return;
   for (const ChannelLogs::Appended& appended : strokes) {
     const Stroke& stroke = *appended.stroke;

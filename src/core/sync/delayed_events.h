@@ -39,7 +39,7 @@ class DelayedEvents : Basics {
   /// Passes on the events that need not wait any more. After channels have become known, and with each tick.
   void resume();
   /// A publish that waits may have the op of one of these.
-  void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
+  void on_committed(const ChannelLogs::Batch& strokes);
   bool clients_wait() const {
     return !clients_.empty();
   }
