@@ -44,11 +44,11 @@ def _figure(line: str) -> dict[str, Any]:
             "goal": {"at_most" if bound == "atMost" else "at_least": found[bound]}}
 
 
-def run(workload: Workload, binary: Path) -> dict[str, Any]:
+def run(workload: Workload, binary: Path, arguments: tuple[str, ...] = ()) -> dict[str, Any]:
     """One run. It is valid only if `failures` is empty. A workload that this machine does not allow prints why, and no figure."""
     try:
         with placed(None):
-            done = subprocess.run(["node", str(workload.file)], env={**os.environ, "INKMESH_BIN": str(binary.resolve())},
+            done = subprocess.run(["node", str(workload.file), *arguments], env={**os.environ, "INKMESH_BIN": str(binary.resolve())},
                                   stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace",
                                   timeout=RUN_WITHIN_S, check=False, preexec_fn=die_with_parent)
         figures = [_figure(line) for line in done.stdout.splitlines() if line.startswith(PREFIX)]

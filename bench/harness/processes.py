@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import os
 import resource
 import signal
@@ -21,8 +22,16 @@ class StartFailed(Exception):
     """A server did not start; the message has the end of its log."""
 
 
+@functools.cache
 def may_be_nice() -> bool:
-    return os.geteuid() == 0
+    """Being root is not enough: a container may lack CAP_SYS_NICE."""
+    before = os.getpriority(os.PRIO_PROCESS, 0)
+    try:
+        os.setpriority(os.PRIO_PROCESS, 0, NICE)
+    except PermissionError:
+        return False
+    os.setpriority(os.PRIO_PROCESS, 0, before)
+    return True
 
 
 _PR_SET_PDEATHSIG = 1
@@ -116,6 +125,11 @@ class Process:
     @property
     def alive(self) -> bool:
         return self._process.poll() is None
+
+    @property
+    def exit_code(self) -> int | None:
+        """None while the process runs; the negative number of the signal that ended it."""
+        return self._process.poll()
 
     def stop(self) -> None:
         """SIGTERM to the process and its children, then SIGKILL."""

@@ -61,6 +61,7 @@ figures with goals (only with --only; --only {goals.NAME} runs all):
 
 examples:
   scripts/bench --only mesh --hold                            starts the servers, for profiling by hand
+  scripts/bench --manual                                      the manual's tables and charts; see --manual --help
   scripts/bench --short                                       a check in two minutes
   scripts/bench --only mesh --against durable-floor           the headline figures, beside a minimal server with the same promise
   scripts/bench --only fanout --only idle-readers --streams   event streams beside WebSockets

@@ -74,6 +74,7 @@ METRICS = {
     "memory_mib": Metric("Memory of all servers, without mapped files", "MiB", ("anon_kib",), scale=1 / 1024),
     "servers_busy": Metric("Servers busy", "cores", ("servers_busy",)),
     "generator_busy": Metric("Generator busy", "cores", ("generator_busy",)),
+    "others_busy": Metric("Other processes busy", "cores", ("others_busy",)),
 }
 
 

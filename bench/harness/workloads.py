@@ -185,10 +185,11 @@ WORKLOADS = [
              ["crowd-returns", "--kill", "{first_pid}"], nodes=3, headline="ack_p99",
              plots=("over_time", "open_latency", "ack_latency"), servers_cpus="free", short=False, only=("inkmesh",),
              seconds=2, warm=5, kills=True, smaller=("--clients", "1000")),
-    Workload("documents", "30 texts with 3 people each, one at each of 3 nodes, 5 letters/s per person; clients of y-websocket",
-             ["--client", "y-websocket"], nodes=3, plots=DOCUMENTS_PLOTS, servers_cpus="free", short=False,
+    # Hocuspocus saturates two slow cores with 30 texts.
+    Workload("documents", "15 texts with 3 people each, one at each of 3 nodes, 5 letters/s per person; clients of y-websocket",
+             ["--client", "y-websocket", "--texts", "15"], nodes=3, plots=DOCUMENTS_PLOTS, servers_cpus="free", short=False,
              only=("inkmesh", "y-websocket"), documents=True, seconds=10, warm=3),
     Workload("documents-saved", "The same with clients of Hocuspocus, which tell when a letter is saved",
-             ["--client", "hocuspocus"], nodes=3, plots=(*DOCUMENTS_PLOTS, "ack_latency"), servers_cpus="free", short=False,
+             ["--client", "hocuspocus", "--texts", "15"], nodes=3, plots=(*DOCUMENTS_PLOTS, "ack_latency"), servers_cpus="free", short=False,
              only=("inkmesh", "hocuspocus"), documents=True, seconds=10, warm=3),
 ]
