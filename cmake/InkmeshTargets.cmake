@@ -30,7 +30,7 @@ if(INKMESH_SANITIZE)
   target_link_options(inkmesh_common INTERFACE -fsanitize=${INKMESH_SANITIZE})
 endif()
 
-# jemalloc takes less CPU and memory than glibc's malloc (docs/reference/performance.md). Sanitizers bring their own. No symbol of
+# jemalloc takes less CPU and memory than glibc's malloc (docs/internals/decisions.md). Sanitizers bring their own. No symbol of
 # it is used by name, so the linker must be told to keep it.
 add_library(inkmesh_jemalloc INTERFACE)
 if(NOT INKMESH_SANITIZE)

@@ -8,6 +8,15 @@ find_program(NODE_JS NAMES node nodejs REQUIRED)
 # The timeout only ends a test that hangs.
 set(INKMESH_TEST_TIMEOUT_S 900)
 
+# The program that end-to-end tests run.
+set(INKMESH_TESTED_PROGRAM $<TARGET_FILE:inkmesh>)
+if(INKMESH_PACKAGED)
+  set(INKMESH_TESTED_PROGRAM ${CMAKE_SOURCE_DIR}/build/package/inkmesh)
+  if(NOT EXISTS ${INKMESH_TESTED_PROGRAM})
+    message(FATAL_ERROR "${INKMESH_TESTED_PROGRAM} is missing. Run scripts/package first.")
+  endif()
+endif()
+
 # For tests that connect only to this machine. With extra certificates, each Node.js process takes 0.15 s of CPU time longer to start.
 set(INKMESH_NO_EXTRA_CERTIFICATES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
 
@@ -82,7 +91,7 @@ function(inkmesh_js_test name file)
     math(EXPR cost "${cost} + 30")
   endif()
   set(environment
-    INKMESH_BIN=$<TARGET_FILE:inkmesh>
+    INKMESH_BIN=${INKMESH_TESTED_PROGRAM}
     INKMESH_OTHER_VERSION_BIN=${CMAKE_BINARY_DIR}/inkmesh_other_version
     INKMESH_RELEASED_BIN=${CMAKE_BINARY_DIR}/released/usr/bin/inkmesh
     INKMESH_BUILD=${CMAKE_BINARY_DIR}

@@ -31,7 +31,7 @@ target_link_libraries(inkmesh_cli PUBLIC inkmesh_node inkmesh_http_client PRIVAT
 add_executable(inkmesh ../main.cpp)
 # Of a template or inline function that several objects have, the linker keeps the first copy. From libraries alone it would take the
 # commands first, and every stroke would run through their unoptimized copies. So the code that strokes pass through comes before them.
-set(link_order model core wire net mesh server store node documents yjs access)
+set(link_order ${INKMESH_STROKE_FOLDERS} documents yjs access)
 set(without_strokes surveys config http_client cli)
 set(forgotten ${INKMESH_FOLDERS})
 list(REMOVE_ITEM forgotten ${link_order} ${without_strokes})

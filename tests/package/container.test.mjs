@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, it } from 'node:test';
-import { httpGet } from '../e2e/support/cluster.mjs';
+import { httpGet, inkmesh } from '../e2e/support/cluster.mjs';
 import { Child, freePorts, run, until } from '../e2e/support/process.mjs';
-import { build } from './packages.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const deploy = path.resolve(here, '../../deploy');
@@ -24,7 +23,7 @@ async function podman(...args) {
 /** Draws a stroke with the program on this machine, and reads it from the node. */
 async function check() {
   await until('the node accepts clients', async () => (await httpGet(`${url}/readyz`)).status === 200);
-  const drawn = await run('sh', ['-c', `echo '{"t":"pen"}' | ${build}/inkmesh draw ${url} drawing_test - -q`]);
+  const drawn = await run('sh', ['-c', `echo '{"t":"pen"}' | ${inkmesh} draw ${url} drawing_test - -q`]);
   assert.equal(drawn.code, 0, drawn.stderr);
   const page = JSON.parse((await httpGet(`${url}/channels/drawing_test/strokes`)).text);
   assert.equal(page.strokes.length, 1);
@@ -36,7 +35,7 @@ before(async () => {
     process.exit(77);
   }
   folder = await mkdtemp(path.join(tmpdir(), 'inkmesh-container-'));
-  const collected = await run(path.join(deploy, 'container-files'), [`${build}/inkmesh`, 'files'], { cwd: folder });
+  const collected = await run(path.join(deploy, 'container-files'), [inkmesh, 'files'], { cwd: folder });
   assert.equal(collected.code, 0, collected.stderr);
   const ports = await freePorts(3);
   url = `http://127.0.0.1:${ports[0]}`;

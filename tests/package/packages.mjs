@@ -1,6 +1,7 @@
-// node packages.mjs
+// node packages.mjs [FOLDER]
 //
-// Makes the Debian packages that the tests install, without compression. CTest does that once for all of them.
+// Makes the Debian packages that the tests install, without compression. CTest does that once for all of them. They are made from
+// the package in FOLDER, or else from the build.
 import { execFileSync } from 'node:child_process';
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -16,8 +17,8 @@ export const build = process.env.INKMESH_BUILD ?? path.join(projectRoot, 'build/
  */
 export const packagesFolder = process.env.INKMESH_PACKAGES ?? path.join(build, 'test_packages');
 
-const SCRIPT = `cpack --config "$1/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSION_TYPE=none -B .
-  dpkg-deb -R *.deb new && cp -r new next && rm -r *.deb _CPack_Packages
+const SCRIPT = `if [ -n "$3" ]; then cp "$3"/*.deb .; else cpack --config "$1/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSION_TYPE=none -B .; fi
+  dpkg-deb -R *.deb new && cp -r new next && rm -rf *.deb _CPack_Packages
   echo '# changed' >>next/usr/share/inkmesh/cluster.yaml
   sed -i 's/^Version: .*/Version: 98.0/' new/DEBIAN/control
   sed -i 's/^Version: .*/Version: 99.0/' next/DEBIAN/control
@@ -27,5 +28,6 @@ const SCRIPT = `cpack --config "$1/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSIO
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await rm(packagesFolder, { recursive: true, force: true });
   await mkdir(packagesFolder, { recursive: true });
-  execFileSync('sh', ['-ec', SCRIPT, 'sh', path.resolve(build), latest.folder], { cwd: packagesFolder, stdio: 'inherit' });
+  const given = process.argv[2] ? path.resolve(process.argv[2]) : '';
+  execFileSync('sh', ['-ec', SCRIPT, 'sh', path.resolve(build), latest.folder, given], { cwd: packagesFolder, stdio: 'inherit' });
 }
