@@ -85,7 +85,7 @@ def is_alive(pid: int) -> bool:
 def free_ports(count: int) -> list[int]:
     """Free ports of the loopback interface, below the range of ephemeral ports."""
     ports: list[int] = []
-    port = 14000 + os.getpid() % 40 * 200
+    port = 30000 + os.getpid() % 12 * 200  # above those of the end-to-end tests
     while len(ports) < count:
         port += 1
         with socket.socket() as probe:
