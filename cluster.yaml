@@ -62,7 +62,7 @@ limits:
   connections_per_address: 10000
   handshakes: 2000
   # channels_per_connection: 256    # if set, also the default for documents_per_connection
-  publish_per_s: 200
+  # publish_per_s: 200              # if set, also limits back ends, which otherwise get up to 2000
   signal_per_s: 200
   # memory: 4GiB        # default: half of the machine's memory
   outbox: 1MiB

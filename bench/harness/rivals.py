@@ -189,7 +189,7 @@ def _socketio(running, nodes):
 
 
 def socketio_on_inkmesh(binary: Path) -> Servers:
-    """Socket.IO with the adapter of web/socketio. The servers share up to three inkmesh nodes, which have the default rate of publishes."""
+    """Socket.IO with the adapter of web/socketio. The servers share up to three inkmesh nodes, which have the default publish rates."""
     return Servers('socketio-inkmesh', 'socketio', functools.partial(_socketio_inkmesh, Inkmesh(binary)))
 
 
@@ -197,7 +197,7 @@ def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, servers: int) -> None:
     nodes = min(servers, 3)
     ports = _free_ports(3 * nodes)
     config = running.folder / 'cluster.yaml'
-    config.write_text(inkmesh.config([HOST] * nodes, ports, running.folder, {'publish_per_s': 200}))
+    config.write_text(inkmesh.config([HOST] * nodes, ports, running.folder, {'publish_per_s': None}))
     for i in range(nodes):
         running.spawn(f'ws{i + 1}', [inkmesh.binary, 'node', '--config', config, '--node', f'ws{i + 1}'])
     for i in range(nodes):

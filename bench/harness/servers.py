@@ -105,7 +105,8 @@ class Inkmesh(Servers):
         return made.stdout.strip()
 
     def config(self, hosts: list[str], ports: list[int], folder: Path, settings: dict[str, Any]) -> str:
-        """The text of cluster.yaml. `ports`: first those for clients, then for gossip, then for the mesh."""
+        """The text of cluster.yaml. `ports`: first those for clients, then for gossip, then for the mesh. If the setting
+        `publish_per_s` is None, the file lacks that key."""
         nodes = len(hosts)
         lines = ["nodes:"]
         for i in range(nodes):
@@ -129,9 +130,10 @@ class Inkmesh(Servers):
             "  connections: 100000",
             "  connections_per_address: 100000",
             "  handshakes: 10000",
-            f"  publish_per_s: {settings.get('publish_per_s', 1000000)}",
             f"  outbox: {settings.get('outbox', '1MiB')}",
         ]
+        if (publish_per_s := settings.get("publish_per_s", 1000000)) is not None:
+            lines.append(f"  publish_per_s: {publish_per_s}")
         return "\n".join(lines) + "\n"
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:

@@ -56,6 +56,11 @@ bool is_implied(const Number& number, const LimitSettings& limits) {
   if (number.key == "channels_per_connection") return are_counts_default;
   if (number.key == "documents_per_connection")
     return are_counts_default || limits.documents_per_connection == limits.channels_per_connection;
+  // A file with publish_per_s limits back ends too.
+  if (number.key == "publish_per_s") {
+    return limits.publish_per_s == defaults.publish_per_s &&
+           limits.back_end_publish_per_s == defaults.back_end_publish_per_s;
+  }
   return number.get() < number.min;  // chosen when the node starts
 }
 

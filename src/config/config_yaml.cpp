@@ -445,6 +445,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
     if (limits.has("channels_per_connection") && !limits.has("documents_per_connection")) {
       config.limits.documents_per_connection = config.limits.channels_per_connection;
     }
+    if (limits.has("publish_per_s")) config.limits.back_end_publish_per_s = config.limits.publish_per_s;
     limits.finish();
   }
   read_access(file, config, mistakes);

@@ -44,9 +44,13 @@ ClientProtocol::ClientProtocol(const Endpoint& endpoint, const ServerSettings& s
 void ClientProtocol::apply(const ServerPolicy& policy) {
   limits_ = policy.limits;
   frame_limits_ = frame_limits_of(limits_, endpoint_, message_bytes_max());
-  publish_rate_ = {limits_.publish_per_s, kPublishBurstS * limits_.publish_per_s};
   signal_rate_ = {limits_.signal_per_s, limits_.signal_per_s};
   tokens_ = policy.tokens;
+}
+
+Rate ClientProtocol::publish_rate(const ClientState& client) const {
+  const std::uint32_t as_back_end = client.back_ends == 0 ? 0 : limits_.back_end_publish_per_s / client.back_ends;
+  return {std::max(limits_.publish_per_s, as_back_end), kPublishBurstS * limits_.publish_per_s};
 }
 
 // ---- names and tokens -----------------------------------------------------------------------------------------------
@@ -80,7 +84,7 @@ void ClientProtocol::report_opened(ClientState& client) {
 }
 
 std::string ClientProtocol::welcome_for(const ClientState& client) const {
-  const wire::Limits told{endpoint_.message_bytes_max, limits_.channels_per_connection, limits_.publish_per_s,
+  const wire::Limits told{endpoint_.message_bytes_max, limits_.channels_per_connection, publish_rate(client).per_s,
                           limits_.signal_per_s};
   return wire::encode_welcome(node_, client.name, told, expires_in_s(client.access));
 }
@@ -154,7 +158,7 @@ std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs wha
   if (what == CountsAs::nothing) return std::nullopt;
   const bool publish = what == CountsAs::publish;
   TokenBucket& bucket = publish ? client.publishes : client.signals;
-  const Rate& rate = publish ? publish_rate_ : signal_rate_;
+  const Rate rate = publish ? publish_rate(client) : signal_rate_;
   if (bucket.take(rate, now_ms, weight)) return std::nullopt;
   return refusal(ErrorCode::rate_limited,
                  "more than " + std::to_string(rate.per_s) + (publish ? " publishes a second" : " signals a second"),
@@ -165,7 +169,7 @@ std::uint32_t ClientProtocol::count_late(ClientState& client, CountsAs what, std
                                          MonotonicMs now_ms) const {
   const bool publish = what == CountsAs::publish;
   TokenBucket& bucket = publish ? client.publishes : client.signals;
-  const Rate& rate = publish ? publish_rate_ : signal_rate_;
+  const Rate rate = publish ? publish_rate(client) : signal_rate_;
   bucket.overdraw(rate, count, now_ms);
   return bucket.wait_ms(rate, now_ms);
 }

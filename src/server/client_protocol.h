@@ -41,6 +41,8 @@ struct ClientState {
   access::Access access;    ///< set once `opened`
   UserPtr user;             ///< from its token, or else as it says
   bool opened = false;      ///< ConnOpened was reported
+  /// How many back ends its address had once it was connected, see is_back_end(). 0: it is no back end.
+  std::uint32_t back_ends = 0;
   /// The token of the handshake's `Authorization: Bearer`. It counts where the client sends no other one. Empty: none.
   std::string bearer;
   TokenBucket publishes;
@@ -118,6 +120,9 @@ class ClientProtocol {
   const FrameLimits& frame_limits() const {
     return frame_limits_;
   }
+  /// The nth back end of an address has an nth of the rate for back ends, so that many connections cannot multiply it. No client has less
+  /// than limits.publish_per_s, and all have the same burst.
+  Rate publish_rate(const ClientState& client) const;
 
  protected:
   // These return why the client may not go on. Nothing: it may.
@@ -186,7 +191,6 @@ class ClientProtocol {
   const NodeId node_;
   LimitSettings limits_;
   FrameLimits frame_limits_;
-  Rate publish_rate_;
   Rate signal_rate_;
   std::shared_ptr<const access::TokenChecker> tokens_;
   std::mt19937_64 random_;

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/clock.h"
+#include "server/back_end.h"
 #include "server/http_syntax.h"
 #include "server/limits.h"
 #include "server/proxy_protocol.h"
@@ -215,8 +216,13 @@ void Connection::on_open() {
   if (protocol_->endpoint().binary) client_.conn = conn_as(ConnKind::binary, client_.conn);
   enter_frames();
   reads_compressed_ = !websocket_->get_response_header("Sec-WebSocket-Extensions").empty();
-  const std::string target(origin_form(websocket_->get_request().get_uri()));
-  client_.bearer = bearer_token(websocket_->get_request().get_header("Authorization")).value_or("");
+  const HttpReader::Request& request = websocket_->get_request();
+  const std::string target(origin_form(request.get_uri()));
+  client_.bearer = bearer_token(request.get_header("Authorization")).value_or("");
+  const auto header = [&request](const char* name) { return std::string_view(request.get_header(name)); };
+  AddressCounts& back_ends = shard_->shared_.back_ends;
+  if (!protocol_->endpoint().binary && is_back_end(address_, header) && back_ends.enter(address_, UINT32_MAX))
+    client_.back_ends = back_ends.count(address_);
   forget_request();
   check_again(phase_since_ms_ + std::min<MonotonicMs>(kTokenCheckMs, shard_->limits_.idle_ms));
   if (shard_->draining_) return close(kCloseServiceRestart, "the node is stopping");
@@ -378,7 +384,7 @@ void Connection::handle(std::string_view message) {
   // A JSON client that has gone would not read `rate_limited`. So its publishes wait for the rate instead. The connection keeps
   // its place meanwhile, and has the same rate as one that stays. (Edits of binary clients wait in the node.)
   TokenBucket& publishes = client_.publishes;
-  const Rate rate{shard_->limits_.publish_per_s, kPublishBurstS * shard_->limits_.publish_per_s};
+  const Rate rate = protocol_->publish_rate(client_);
   if (!protocol_->endpoint().binary && !publishes.ready(rate, now_ms) && (shard_->draining_ || input_is_complete()))
     publishes.lend();
 
@@ -778,6 +784,7 @@ void Connection::on_terminated() {
 void Connection::on_socket_closed() {
   on_terminated();
   if (address_counted_) shard_->shared_.addresses.leave(address_);
+  if (client_.back_ends != 0) shard_->shared_.back_ends.leave(address_);
   shard_->shared_.sockets.fetch_sub(1, std::memory_order_relaxed);
   shard_->remove(*this);
 }

@@ -43,6 +43,7 @@ struct ServerShared {
   const ServerSink sink;
   const HttpFiles files;
   AddressCounts addresses;
+  AddressCounts back_ends;  ///< the connections among them for which is_back_end() holds
   FairThread handshakes{"handshakes"};
   Compression compression;
   ByteShares http_bytes{ByteShares::Alone::unlimited};      ///< unsent bodies of HTTP answers

@@ -28,6 +28,19 @@ TEST(ConfigYaml, TheRepositorysFileHasTheDefaults) {
   EXPECT_EQ(config.ack, defaults.ack);
   EXPECT_EQ(config.storage.path, defaults.storage.path);
   EXPECT_EQ(config.storage.durability, defaults.storage.durability);
+  EXPECT_EQ(config.limits.back_end_publish_per_s, defaults.limits.back_end_publish_per_s);
+}
+
+TEST(ConfigYaml, APublishRateInTheFileAlsoLimitsBackEnds) {
+  const auto rate_with = [](const std::string& limits) {
+    const ClusterConfig config = parse(kOneNode + limits);
+    EXPECT_EQ(parse(to_yaml(config)).limits.back_end_publish_per_s, config.limits.back_end_publish_per_s) << limits;
+    return config.limits.back_end_publish_per_s;
+  };
+  EXPECT_EQ(rate_with(""), 2'000U);
+  EXPECT_EQ(rate_with("limits: {signal_per_s: 5}\n"), 2'000U);
+  for (const std::uint32_t rate : {5U, 200U, 2'000U, 9'000U})
+    EXPECT_EQ(rate_with("limits: {publish_per_s: " + std::to_string(rate) + "}\n"), rate);
 }
 
 TEST(ConfigYaml, AckIsTwoByDefaultWherePossible) {

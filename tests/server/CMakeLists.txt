@@ -7,6 +7,7 @@ inkmesh_test(test_server
     timed_waits.cpp
     tls_client.cpp
     arrived_test.cpp
+    back_end_test.cpp
     chunked_body_test.cpp
     client_protocol_test.cpp
     compression_test.cpp

@@ -164,7 +164,7 @@ TEST_P(Arrived, MessagesAreHandledAfterWritesHaveFailed) {
 }
 
 TEST_P(Arrived, PublishesOverTheRateWaitIfTheClientHasGone) {
-  settings.limits.publish_per_s = 10;
+  settings.limits.publish_per_s = settings.limits.back_end_publish_per_s = 10;
   const ConnId conn = connect_paused();
   peer_->deliver(publishes(kCount));
   end();
@@ -183,7 +183,7 @@ TEST_P(Arrived, PublishesOverTheRateWaitIfTheClientHasGone) {
 }
 
 TEST_P(Arrived, AStoppingServerHandlesPublishesOverTheRate) {
-  settings.limits.publish_per_s = 10;
+  settings.limits.publish_per_s = settings.limits.back_end_publish_per_s = 10;
   const ConnId conn = connect_paused();
   peer_->deliver(publishes(kCount));
   end();
@@ -239,7 +239,7 @@ TEST_P(ArrivedLate, MessagesAreHandledWhenAClientThatReadsNoAnswersTimesOut) {
 }
 
 TEST_P(ArrivedLate, AStoppingServerReadsAConnectedClientBeforeItCloses) {
-  settings.limits.publish_per_s = 10;
+  settings.limits.publish_per_s = settings.limits.back_end_publish_per_s = 10;
   const ConnId conn = connect_paused();
   peer_->deliver(publishes(kCount));
   std::thread stopping([&] { server->stop(60'000, 100); });
@@ -254,7 +254,7 @@ TEST_P(ArrivedLate, AStoppingServerReadsAConnectedClientBeforeItCloses) {
 
 TEST_P(ArrivedLate, RefusalsAreSentBeforeTheAnswerToACloseFrame) {
   settings.limits.outbox_bytes = 1U << 20U;
-  settings.limits.publish_per_s = 10;
+  settings.limits.publish_per_s = settings.limits.back_end_publish_per_s = 10;
   const ConnId conn = connect_paused();
   const std::string last = client_frame(kFin | kText, R"({"type":"publish","id":777,"channel":"d","data":1,"op":777})");
   peer_->deliver(publishes(110) + last + client_frame(kFin | kClose, "\x03\xE8"));

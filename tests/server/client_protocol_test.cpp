@@ -159,6 +159,20 @@ TEST_F(ClientProtocolTest, PublishesOverTheRateAreRefusedWithRetryMs) {
   EXPECT_EQ(requests.size(), 51U);
 }
 
+TEST_F(ClientProtocolTest, ABackEndHasItsOwnRateButTheSameBurst) {
+  limits.back_end_publish_per_s = 40;
+  client.back_ends = 2;
+  EXPECT_TRUE(has(say(R"({"type":"hello"})"), R"("publish_per_s":20,"signal_per_s":3)"));
+  for (int i = 0; i < 60; ++i)
+    say(kPublish);
+  EXPECT_EQ(requests.size(), 50U);
+  for (int i = 0; i < 20; ++i)
+    EXPECT_EQ(say(kPublish, 2'000), "");
+  EXPECT_TRUE(has(say(kPublish, 2'000), "more than 20 publishes a second"));
+  client.back_ends = 9;
+  EXPECT_EQ(protocol().publish_rate(client).per_s, limits.publish_per_s);
+}
+
 TEST_F(ClientProtocolTest, SignalsOverTheRateAreDropped) {
   for (int i = 0; i < 10; ++i)
     EXPECT_EQ(say(R"({"type":"signal","channel":"d","data":1})"), "");

@@ -103,7 +103,7 @@ TEST_F(Endpoints, RightsAndRatesCountForAll) {
   auth.anonymous.add("plan", Right::write);
   auth.anonymous.add("old", Right::read);
   settings.tokens = std::make_shared<const access::TokenChecker>(auth);
-  settings.limits.publish_per_s = 1;
+  settings.limits.publish_per_s = settings.limits.back_end_publish_per_s = 1;
   start();
   RawClient echo = echo_client();
   EXPECT_EQ(answer_to(echo, "plan"), "plan");

@@ -82,7 +82,7 @@ it('readers get signals and are listed for back ends, but are not in presence', 
   const stream = await follow(ws2, 'room', { token: reader({ sub: 'cleo' }) });
   test.after(() => stream.close());
   await stream.next('live');
-  const wire = await Wire.open(ws1.ws);
+  const wire = await Wire.open(ws1.ws, { headers: { Origin: ws1.http } });
   test.after(() => wire.close());
   wire.send({ type: 'hello', client: 'tab', token: admin });
   const welcome = await wire.next('welcome');
