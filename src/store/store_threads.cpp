@@ -252,21 +252,20 @@ WriteOutcome StoreThreads::write_meta() {
 }
 
 void StoreThreads::commit_appends(const std::vector<Write>& group) {
-  std::vector<const Append*> appends;
-  appends.reserve(group.size());
+  appends_.clear();
   std::size_t strokes = 0;
   std::uint64_t generation_max = 0;
   for (const Write& write : group) {
     const auto& append = std::get<Append>(write.request);
     if (has_failed(append)) continue;
-    appends.push_back(&append);
+    appends_.push_back(&append);
     strokes += write.strokes;
     generation_max = std::max(generation_max, append.generation);
   }
   WriteOutcome outcome;
-  if (!appends.empty()) outcome = write_meta();
-  if (!appends.empty() && outcome.result == WriteResult::ok)
-    outcome = timed(strokes, [&] { return store_.append(appends); });
+  if (!appends_.empty()) outcome = write_meta();
+  if (!appends_.empty() && outcome.result == WriteResult::ok)
+    outcome = timed(strokes, [&] { return store_.append(appends_); });
   if (outcome.result == WriteResult::fatal) return;
   for (const Write& write : group) {
     const auto& append = std::get<Append>(write.request);

@@ -149,10 +149,11 @@ class StoreThreads {
   // The writer's thread only.
   /// The latest value of each MetaEntry for which the store has had no room. No later append is stored before them.
   std::map<std::string, std::string> unwritten_meta_;
-  std::uint64_t meta_taken_ = 0;    ///< MetaEntries that have left writes_
-  std::optional<Failure> failure_;  ///< appends up to its generation fail
-  std::string fatal_error_;         ///< not empty: the writer ends
-  StoreFill fill_;                  ///< what was last reported
+  std::vector<const Append*> appends_;  ///< of the running commit; a member, so that its memory is reused
+  std::uint64_t meta_taken_ = 0;        ///< MetaEntries that have left writes_
+  std::optional<Failure> failure_;      ///< appends up to its generation fail
+  std::string fatal_error_;             ///< not empty: the writer ends
+  StoreFill fill_;                      ///< what was last reported
 
   // The writer is destroyed last, because the others wake it when they fail.
   Worker writer_{"store-writer", write_mutex_};

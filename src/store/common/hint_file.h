@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/descriptor.h"
@@ -30,9 +31,15 @@ class HintFile {
   }
 
  private:
+  struct Unmap {
+    void operator()(char* map) const;
+  };
+
   const Descriptor lock_;
   const Descriptor fd_;
   WatchedFile watched_;
+  /// A copy to the map saves a system call for each flush. Null until a write has given the file its size.
+  std::unique_ptr<char, Unmap> map_;
 };
 
 }  // namespace inkmesh::store

@@ -36,10 +36,6 @@ std::uint64_t checksum(std::string_view key, std::string_view body) {
   return XXH3_64bits_withSeed(key.data(), key.size(), XXH3_64bits(body.data(), body.size()));
 }
 
-void seal(std::string_view key, char* value, std::size_t size) {
-  put_fixed(value, checksum(key, {value + kChecksumBytes, size - kChecksumBytes}));
-}
-
 bool intact(std::string_view key, std::string_view value) {
   return get_fixed(value, 0) == checksum(key, value.substr(kChecksumBytes));
 }
@@ -135,10 +131,16 @@ bool is_intact(std::string_view key, std::string_view value) {
   return value.size() >= kChecksumBytes && intact(key, value);
 }
 
+void seal(std::string_view key, char* value, std::size_t size) {
+  put_fixed(value, checksum(key, {value + kChecksumBytes, size - kChecksumBytes}));
+}
+
 std::string with_checksum(std::string_view key, std::string_view body) {
   std::string value;
+  value.reserve(kChecksumBytes + body.size());
   append_number(value, checksum(key, body));
-  return value.append(body);
+  value.append(body);
+  return value;
 }
 
 std::string encode_forgotten(std::string_view key, const RangeSet& forgotten) {

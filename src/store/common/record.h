@@ -51,6 +51,8 @@ bool is_intact(std::string_view key, std::string_view value);
 
 /// A value that begins with a checksum.
 std::string with_checksum(std::string_view key, std::string_view body);
+/// The same in place: overwrites the first bytes of `value` with the checksum of the rest.
+void seal(std::string_view key, char* value, std::size_t size);
 
 // ---- strokes --------------------------------------------------------------------------------------------------------
 

@@ -165,11 +165,16 @@ std::string encode_run(RecordKind kind, std::string_view key, RunEntries::const_
   PreviousEntry previous{first - 1};
   for (auto entry = begin; entry != end; ++entry)
     put_entry(plain, *entry, previous);
-  std::string body;
-  append_first(body, kind, first);
-  append_number(body, static_cast<std::uint8_t>(end - begin));
-  put_varint(body, plain.size());
-  return with_checksum(key, body.append(packed(plain)));
+  constexpr std::size_t header_bytes_max = 32;
+  const std::string_view stored = packed(plain);
+  std::string value(kChecksumBytes, '\0');
+  value.reserve(header_bytes_max + stored.size());
+  append_first(value, kind, first);
+  append_number(value, static_cast<std::uint8_t>(end - begin));
+  put_varint(value, plain.size());
+  value.append(stored);
+  seal(key, value.data(), value.size());
+  return value;
 }
 
 RunEntries decode_run(RecordKind kind, std::string_view key, std::string_view value) {

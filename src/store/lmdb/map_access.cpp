@@ -12,6 +12,8 @@
 #include <cstring>
 #include <mutex>
 
+#include "store/common/mapped_copy.h"
+
 namespace inkmesh::store {
 namespace {
 
@@ -70,6 +72,7 @@ bool is_in_table_of_readers(const void* address) {
 }
 
 void on_signal(int signal, siginfo_t* info, void* /*context*/) {
+  abandon_failed_copy(*info);
   const auto index = static_cast<std::size_t>(std::find(kSignals.begin(), kSignals.end(), signal) - kSignals.begin());
   const bool is_fault = info->si_code > 0;  // not sent by kill()
   if (accessed_folder != nullptr && (is_fault || (signal == SIGABRT && info->si_pid == getpid()))) {

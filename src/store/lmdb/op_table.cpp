@@ -50,6 +50,14 @@ bool OpWriter::add(const Stroke& stroke) {
   return assign({stroke.op, stroke.op, stroke.origin, stroke.seq});
 }
 
+bool OpWriter::add_if_new(const Stroke& first, Op last) {
+  open(first.channel, first.client, first.op);
+  const auto next = span_from(open_.spans, first.op);
+  if (last > open_.ops.last || (next != open_.spans.end() && next->first <= last)) return false;
+  assign({first.op, last, first.origin, first.seq});
+  return true;
+}
+
 bool OpWriter::remove(const Channel& channel, const RangeSet& ops) {
   bool was_known = false;
   for (const auto& [client, ranges] : ops.entries()) {

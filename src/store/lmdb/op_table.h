@@ -37,6 +37,9 @@ class OpWriter {
 
   /// Adds the stroke's op, unless it is known. Returns true if it is known from another stroke.
   bool add(const Stroke& stroke);
+  /// Adds the ops from that of `first` to `last`, which belong to consecutive strokes. Returns false and adds nothing unless it is certain
+  /// that all are unknown.
+  bool add_if_new(const Stroke& first, Op last);
   /// Records that these ops, by client, belong to removed strokes. Returns true if any of them was known.
   bool remove(const Channel& channel, const RangeSet& ops);
   /// Writes the record with this op again, in the present format.

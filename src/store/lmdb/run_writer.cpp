@@ -112,6 +112,7 @@ std::size_t RunWriter::erase_record(std::string_view key) {
 void RunWriter::apply(Key key, std::vector<Change>& changes) {
   for (auto change = changes.begin(); change != changes.end();) {
     RunEntries merged;
+    merged.reserve(std::min(kRunEntriesMax, static_cast<std::size_t>(changes.end() - change)));
     std::deque<RunEntry> old;
     std::optional<StoredRun> ahead = run_from(key, change->seqs.first);
     for (; change != changes.end() && (!ahead || ahead->seqs.last >= change->seqs.first); ++change) {

@@ -18,37 +18,70 @@
 
 namespace inkmesh::store {
 
-void WriteBatch::append(const std::vector<Append::Item>& items) {
-  Strokes strokes;
-  strokes.reserve(items.size());
-  for (const Append::Item& item : items) {
-    advance_head(item);
-    strokes.push_back(item.stroke);
+namespace {
+
+using ItemIterator = std::vector<Append::Item>::const_iterator;
+
+/// Calls `visit(begin, end)` for each stretch of items of one origin in a channel.
+template <typename Visit>
+void for_each_stretch(const std::vector<Append::Item>& items, const Visit& visit) {
+  for (auto begin = items.begin(); begin != items.end();) {
+    const auto end = std::find_if(begin + 1, items.end(), [&first = *begin->stroke](const Append::Item& item) {
+      return item.stroke->origin != first.origin || item.stroke->channel != first.channel;
+    });
+    visit(begin, end);
+    begin = end;
   }
-  put_strokes(std::move(strokes));
 }
 
-void WriteBatch::advance_head(const Append::Item& item) {
-  const Stroke& stroke = *item.stroke;
-  Head& head = head_of(stroke);
-  if (first_seq(stroke) != head.seq + 1) {
-    const std::string place = stroke.channel + " " + stroke.origin + " " + std::to_string(stroke.seq);
-    require(false, ("append of " + place + " where the head is " + std::to_string(head.seq)).c_str());
-  }
-  if (head.seq == 0) count_channel(stroke.channel);
-  head = {stroke.seq, item.running_hash, stroke.ts, head.has_removals || stroke.removes != nullptr};
+/// True if one client has published all these strokes, with consecutive ops and numbers.
+bool is_one_span(const RunEntries& log) {
+  const auto is_plain = [](const RunEntry& entry) { return entry.stroke->gap == nullptr && !entry.stroke->duplicate; };
+  const auto breaks = [](const RunEntry& a, const RunEntry& b) {
+    return b.stroke->op != a.stroke->op + 1 || b.stroke->seq != a.stroke->seq + 1 ||
+           b.stroke->client != a.stroke->client;
+  };
+  return std::all_of(log.begin(), log.end(), is_plain) && has_op(*log.front().stroke) &&
+         std::adjacent_find(log.begin(), log.end(), breaks) == log.end();
+}
+
+}  // namespace
+
+void WriteBatch::append(const std::vector<Append::Item>& items) {
+  for_each_stretch(items, [this](ItemIterator begin, ItemIterator end) {
+    Head& head = head_of(*begin->stroke);
+    RunEntries log;
+    log.reserve(static_cast<std::size_t>(end - begin));
+    for (auto item = begin; item != end; ++item) {
+      const Stroke& stroke = *item->stroke;
+      if (first_seq(stroke) != head.seq + 1) {
+        const std::string place = stroke.channel + " " + stroke.origin + " " + std::to_string(stroke.seq);
+        require(false, ("append of " + place + " where the head is " + std::to_string(head.seq)).c_str());
+      }
+      advance(head, *item);
+      log.push_back({item->stroke});
+    }
+    put_log(std::move(log));
+  });
 }
 
 void WriteBatch::append_after_loss(const std::vector<Append::Item>& items) {
-  Strokes strokes;
-  for (const auto& [stroke, running_hash] : items) {
-    Head& head = head_of(*stroke);
-    if (stroke->seq <= head.seq) continue;
-    if (head.seq == 0) count_channel(stroke->channel);
-    head = {stroke->seq, running_hash, stroke->ts, head.has_removals || stroke->removes != nullptr};
-    strokes.push_back(stroke);
-  }
-  put_strokes(std::move(strokes));
+  for_each_stretch(items, [this](ItemIterator begin, ItemIterator end) {
+    Head& head = head_of(*begin->stroke);
+    RunEntries log;
+    for (auto item = begin; item != end; ++item) {
+      if (item->stroke->seq <= head.seq) continue;
+      advance(head, *item);
+      log.push_back({item->stroke});
+    }
+    if (!log.empty()) put_log(std::move(log));
+  });
+}
+
+void WriteBatch::advance(Head& head, const Append::Item& item) {
+  const Stroke& stroke = *item.stroke;
+  if (head.seq == 0) count_channel(stroke.channel);
+  head = {stroke.seq, item.running_hash, stroke.ts, head.has_removals || stroke.removes != nullptr};
 }
 
 void WriteBatch::repair(const StrokePtr& stroke) {
@@ -310,13 +343,9 @@ std::uint64_t WriteBatch::pages_max() const {
 }
 
 Head& WriteBatch::head_of(const Stroke& stroke) {
-  if (last_head_ != nullptr && last_origin_ == stroke.origin && last_channel_ == stroke.channel) return *last_head_;
   const Key key = Key::of_head(stroke.channel, stroke.origin);
   auto it = heads_.find(key.bytes());
   if (it == heads_.end()) it = heads_.emplace(std::string(key.bytes()), stored_head(stroke, key)).first;
-  last_channel_ = stroke.channel;
-  last_origin_ = stroke.origin;
-  last_head_ = &it->second;
   return it->second;
 }
 
@@ -335,23 +364,12 @@ void WriteBatch::count_channel(const Channel& channel) {
   if (!heads.has_prefix(Key::of_heads(channel).bytes())) new_channels_.insert(channel);
 }
 
-void WriteBatch::put_strokes(Strokes strokes) {
-  RunEntries log;
-  for (StrokePtr& stroke : strokes) {
-    if (!log.empty() && (stroke->origin != log.back().stroke->origin || stroke->channel != log.back().stroke->channel))
-      put_log(std::exchange(log, {}));
-    __builtin_prefetch(stroke->data.data());  // a checkpoint's strokes have left the processor's cache
-    log.push_back({std::move(stroke)});
-  }
-  put_log(std::move(log));
-}
-
-/// `log`: of one origin in a channel.
 void WriteBatch::put_log(RunEntries log) {
+  const bool has_deletions = tables_.has_index() && log.front().stroke->channel == kDeletionsChannel;
   for (const RunEntry& entry : log) {
     const Stroke& stroke = *entry.stroke;
     if (stroke.removes != nullptr) forget(stroke.channel, *stroke.removes);
-    if (!tables_.has_index() || stroke.channel != kDeletionsChannel) continue;
+    if (!has_deletions) continue;
     if (const auto name = core::DeletedChannels::name_in(stroke))
       index_.add_deletion(*name, {stroke.origin, stroke.seq});
     if (const auto revocation = core::revocation_in(stroke.data))
@@ -365,6 +383,7 @@ void WriteBatch::put_log(RunEntries log) {
 
 /// Also marks the strokes whose op is known from another stroke.
 void WriteBatch::put_ops(RunEntries& log) {
+  if (is_one_span(log) && ops_.add_if_new(*log.front().stroke, log.back().stroke->op)) return;
   std::vector<StrokePtr*> order;
   order.reserve(log.size());
   for (RunEntry& entry : log)

@@ -113,14 +113,13 @@ class WriteBatch {
 
   /// Before the head is written: notes what finish() has to tell the index.
   void note_head(std::string_view key, const Head& head);
-  void advance_head(const Append::Item& item);
+  void advance(Head& head, const Append::Item& item);
   Head& head_of(const Stroke& stroke);
   Head stored_head(const Stroke& stroke, const Key& key);
 
   /// The table has no heads of this batch yet.
   void count_channel(const Channel& channel);
-  /// Stores new strokes and gaps, with their ops and their effects on the index. They ascend for each origin.
-  void put_strokes(Strokes strokes);
+  /// Stores new strokes and gaps, with their ops and their effects on the index. `log`: ascending, of one origin in a channel, not empty.
   void put_log(RunEntries log);
   void put_ops(RunEntries& log);
   void restore_ops(std::string_view channel);
@@ -140,10 +139,6 @@ class WriteBatch {
   const std::uint64_t page_bytes_;
   /// By their keys. Those of the strokes so far.
   std::map<std::string, Head, std::less<>> heads_;
-  // A run of strokes of one origin needs one look-up.
-  Channel last_channel_;
-  Origin last_origin_;
-  Head* last_head_ = nullptr;
   std::unordered_set<Channel> new_channels_;
   std::vector<Channel> duplicates_;
   std::uint64_t other_pages_ = 0;  ///< at most, for writes that pages_max() does not count otherwise
