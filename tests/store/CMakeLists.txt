@@ -5,7 +5,7 @@ target_link_libraries(inkmesh_store_files PUBLIC inkmesh_store ${LMDB_LIBRARY} P
 inkmesh_test(test_store
   LABELS store
   SOURCES common/record_test.cpp wal/wal_test.cpp common/store_contract_test.cpp common/compaction_contract_test.cpp lmdb/lmdb_store_test.cpp lmdb/lmdb_damage_test.cpp lmdb/damaged_key_test.cpp rewrite_test.cpp
-          common/disk_file_test.cpp lmdb/store_check_test.cpp lmdb/history_test.cpp lmdb/index_test.cpp lmdb/index_pages_test.cpp full_disk_test.cpp failing_disk_test.cpp faults.cpp
+          common/disk_file_test.cpp common/hint_file_test.cpp lmdb/store_check_test.cpp lmdb/history_test.cpp lmdb/index_test.cpp lmdb/index_pages_test.cpp full_disk_test.cpp failing_disk_test.cpp faults.cpp
   LINKS inkmesh_memory_store inkmesh_store_files ${CMAKE_DL_LIBS}
 )
 
@@ -17,7 +17,7 @@ inkmesh_test(test_store_runs
 
 inkmesh_test(test_store_threads
   LABELS store threads
-  SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp faults.cpp
+  SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp wal/background_thread_test.cpp faults.cpp
   LINKS inkmesh_memory_store inkmesh_store_files
 )
 

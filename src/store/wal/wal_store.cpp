@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <charconv>
 #include <exception>
+#include <future>
 #include <system_error>
 #include <tuple>
 #include <unordered_map>
@@ -14,6 +15,7 @@
 #include "base/timer_scale.h"
 #include "inkmesh/resync_reason.h"
 #include "store/common/disk_file.h"
+#include "store/wal/background_thread.h"
 
 namespace inkmesh::store {
 namespace {
@@ -51,6 +53,13 @@ class Unlocked {
   Mutex& mutex_;
 };
 
+/// Only the start, because the processor finds the rest of a long text by itself.
+void prefetch(const void* memory, std::size_t bytes) {
+  constexpr std::size_t line_bytes = 64;
+  for (std::size_t at = 0; at < std::min(bytes, 4 * line_bytes); at += line_bytes)
+    __builtin_prefetch(static_cast<const char*>(memory) + at);
+}
+
 /// False for what makes room, or will: removals, gaps and deletions of channels.
 bool needs_room(const Stroke& stroke) {
   return !stroke.data.empty() && stroke.channel != kDeletionsChannel;
@@ -82,6 +91,22 @@ bool has_gap(const std::vector<const Append*>& groups) {
 
 bool has_strokes(const std::vector<const Append*>& groups) {
   return std::any_of(groups.begin(), groups.end(), [](const Append* group) { return !group->items.empty(); });
+}
+
+/// A stroke's parts are separate allocations. By the time of its checkpoint all have left the processor's cache, so they are fetched
+/// ahead, many at a time.
+Append chunk_of(const std::vector<const Append::Item*>& items, std::size_t first, std::size_t size) {
+  constexpr std::size_t ahead = 8;
+  Append chunk;
+  chunk.items.reserve(size);
+  for (std::size_t at = first; at < first + size; ++at) {
+    if (at + ahead < items.size()) prefetch(items[at + ahead]->stroke.get(), sizeof(Stroke));
+    const Stroke& stroke = *items[at]->stroke;
+    for (const std::string* const text : {&stroke.channel, &stroke.client, &stroke.data})
+      prefetch(text->data(), text->size());
+    chunk.items.push_back(*items[at]);
+  }
+  return chunk;
 }
 
 /// 0 if the meta entry is missing.
@@ -144,7 +169,13 @@ WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
       position_(stored_number(*lmdb_, kPositionEntry)),
       authors_(kCachedAuthorsMax, random_seed()) {
   recover();
-  checkpointer_.start([this] { checkpoint_loop(); });
+  const auto scheduled = std::make_shared<std::promise<int>>();
+  std::future<int> error = scheduled->get_future();
+  checkpointer_.start([this, scheduled] {
+    scheduled->set_value(become_background_thread());
+    checkpoint_loop();
+  });
+  scheduling_error_ = error.get();
 }
 
 WalStore::~WalStore() {
@@ -602,9 +633,7 @@ WriteOutcome WalStore::checkpoint() {
     const MutexLock lock(mutex_);
     entries = checkpoint_entries(sealed_generation_, sealed_position_);
   }
-  WriteOutcome outcome = write_to_tables();
-  if (outcome.result == WriteResult::ok) outcome = put_meta(entries);
-  if (outcome.result != WriteResult::ok) return outcome;
+  if (WriteOutcome outcome = write_to_tables(entries); outcome.result != WriteResult::ok) return outcome;
   std::optional<Memtable> freed;  // thousands of strokes: destroyed after the mutex is unlocked
   {
     const MutexLock lock(mutex_);
@@ -626,16 +655,17 @@ std::vector<const Append::Item*> WalStore::sealed_items() const {
   return sealed_.by_channel();
 }
 
-WriteOutcome WalStore::write_to_tables() {
+/// The last transaction also stores `entries`.
+WriteOutcome WalStore::write_to_tables(const std::vector<MetaEntry>& entries) {
   const std::vector<const Append::Item*> items = sealed_items();
+  if (items.empty()) return put_meta(entries);
   for (std::size_t size = 0; checkpointed_ < items.size();) {
     if (size == 0) size = pace_checkpoint(items.size());
     size = std::min(size, items.size() - checkpointed_);
-    Append chunk;
-    chunk.items.reserve(size);
-    for (std::size_t at = checkpointed_; at < checkpointed_ + size; ++at)
-      chunk.items.push_back(*items[at]);
-    WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append({&chunk}); });
+    const Append chunk = chunk_of(items, checkpointed_, size);
+    const bool is_last = checkpointed_ + size == items.size();
+    WriteOutcome outcome = write_lmdb(
+        [&](Store& lmdb) { return is_last ? lmdb.append_with_meta({&chunk}, entries) : lmdb.append({&chunk}); });
     if (outcome.result == WriteResult::full && shrink_history()) continue;
     if (outcome.result == WriteResult::full && size > 1) {
       size /= 2;

@@ -77,6 +77,11 @@ class WalStore final : public Store {
   bool wal_damaged() const {
     return wal_damaged_;
   }
+  /// 0, or the errno with which the system has refused to let checkpoints yield to other threads (background_thread.h). They work all
+  /// the same, but delay strokes more.
+  int scheduling_error() const {
+    return scheduling_error_;
+  }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -110,7 +115,7 @@ class WalStore final : public Store {
   void checkpoint_loop();
   bool wait_for_sealed();
   WriteOutcome checkpoint();
-  WriteOutcome write_to_tables();
+  WriteOutcome write_to_tables(const std::vector<MetaEntry>& entries);
   std::vector<const Append::Item*> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
   std::size_t pace_checkpoint(std::size_t strokes);
 
@@ -137,6 +142,7 @@ class WalStore final : public Store {
   const std::chrono::milliseconds checkpoint_after_;
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
+  int scheduling_error_ = 0;
 
   // The writer's thread only.
   WalEntryWriter entry_;
