@@ -4,6 +4,7 @@
 #include <array>
 #include <asio/posix/stream_descriptor.hpp>
 #include <cerrno>
+#include <chrono>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -23,16 +24,18 @@ constexpr int kSocketsMax = 4096;
 constexpr std::size_t kKeyTextBytes = 41;
 constexpr int kGossipSilentIntervalsMax = kGossipSilence / kHelloInterval;
 constexpr int kLostIntervals = kGossipLost / kHelloInterval;
+constexpr int kProbeSeconds = kGossipSilence / std::chrono::seconds(1);
 
 int ms(milliseconds time) {
   return static_cast<int>(time.count());
 }
 
-/// Before bind and connect.
+/// Before bind and connect. ZeroMQ's own heartbeats stay off, because they would add four messages to each heartbeat of the core. A
+/// subscriber notices silence in beat(). A publisher learns of a dead subscriber from TCP, whose probes go only to silent connections.
 void set_options(zmq::socket_t& socket, int queued_messages_max) {
-  socket.set(zmq::sockopt::heartbeat_ivl, ms(kHelloInterval));
-  socket.set(zmq::sockopt::heartbeat_timeout, ms(kGossipTimeout));
-  socket.set(zmq::sockopt::heartbeat_ttl, ms(kGossipTimeout));
+  socket.set(zmq::sockopt::tcp_keepalive, 1);
+  socket.set(zmq::sockopt::tcp_keepalive_idle, kProbeSeconds);
+  socket.set(zmq::sockopt::tcp_keepalive_intvl, kProbeSeconds);
   socket.set(zmq::sockopt::tcp_maxrt, ms(kTcpMaxRetransmit));
   socket.set(zmq::sockopt::connect_timeout, ms(kConnectTimeout));
   socket.set(zmq::sockopt::handshake_ivl, ms(kHandshakeTimeout));
@@ -93,6 +96,7 @@ struct Gossip::Reader {
   const std::string key;
   zmq::socket_t socket;
   asio::posix::stream_descriptor readable;
+  std::optional<int> silent_intervals;  ///< since its last message; nothing: it has had none
 };
 
 Gossip::Gossip(asio::io_context& io, Resolver& resolver, const NodeSettings& self, bool encrypted)
@@ -134,6 +138,7 @@ void Gossip::look_up_again(const NodeId& peer, const std::string& key) {
   subscription.key = key;
   subscription.is_due = true;
   subscription.silent_intervals = 0;
+  look_up_if_due(peer, subscription);
 }
 
 void Gossip::forget(const NodeId& peer) {
@@ -161,27 +166,32 @@ bool Gossip::hears(const NodeId& peer) const {
 }
 
 void Gossip::beat() {
-  for (auto& [node, subscription] : subscriptions_) {
-    if (!subscription.is_due || subscription.looking_up || !may_connect(subscription)) continue;
-    if (const auto known = numeric(subscription.address)) {
-      connect(node, subscription, {*known});
-      continue;
-    }
-    subscription.looking_up = true;
-    resolver_.look_up(subscription.address,
-                      [this, peer = node, address = text_of(subscription.address)](std::vector<TcpEndpoint>&& found) {
-                        // The peer may have left, or have another address by now.
-                        const auto asked = subscriptions_.find(peer);
-                        if (asked == subscriptions_.end() || text_of(asked->second.address) != address) return;
-                        if (!std::exchange(asked->second.looking_up, false)) return;
-                        if (!found.empty() && may_connect(asked->second)) connect(peer, asked->second, found);
-                      });
+  for (auto& [peer, subscription] : subscriptions_) {
+    look_up_if_due(peer, subscription);
+    // Also without a link: after a partition, the peer has closed its end, and a subscriber sends nothing that would reveal it.
+    Reader* const reader = subscription.reader.get();
+    if (reader == nullptr || !reader->silent_intervals || !may_connect(subscription)) continue;
+    if (++*reader->silent_intervals >= kGossipSilentIntervalsMax) replace_reader(peer, subscription, reader->endpoint);
   }
+}
+
+void Gossip::look_up_if_due(const NodeId& peer, Subscription& subscription) {
+  if (!subscription.is_due || subscription.looking_up || !may_connect(subscription)) return;
+  if (const auto known = numeric(subscription.address)) return connect(peer, subscription, {*known});
+  subscription.looking_up = true;
+  resolver_.look_up(subscription.address,
+                    [this, peer, address = text_of(subscription.address)](std::vector<TcpEndpoint>&& found) {
+                      // The peer may have left, or have another address by now.
+                      const auto asked = subscriptions_.find(peer);
+                      if (asked == subscriptions_.end() || text_of(asked->second.address) != address) return;
+                      if (!std::exchange(asked->second.looking_up, false)) return;
+                      if (!found.empty() && may_connect(asked->second)) connect(peer, asked->second, found);
+                    });
 }
 
 void Gossip::connect(const NodeId& peer, Subscription& subscription, const std::vector<TcpEndpoint>& found) {
   subscription.is_due = false;
-  std::shared_ptr<Reader>& reader = subscription.reader;
+  const std::shared_ptr<Reader>& reader = subscription.reader;
   auto next = reader ? std::find(found.begin(), found.end(), reader->endpoint) : found.end();
   if (next != found.end() && subscription.silent_intervals >= kGossipSilentIntervalsMax) {
     // After an error in the protocol ZeroMQ does not connect again: the peer may have run with keys, and now without. Or the
@@ -190,10 +200,14 @@ void Gossip::connect(const NodeId& peer, Subscription& subscription, const std::
   } else if (next != found.end() && subscription.key == reader->key) {
     return;
   }
-  if (next == found.end()) next = found.begin();
+  replace_reader(peer, subscription, next == found.end() ? found.front() : *next);
+}
+
+void Gossip::replace_reader(const NodeId& peer, Subscription& subscription, const TcpEndpoint& endpoint) {
   try {
-    reader = std::make_shared<Reader>(io_, peer, *next, subscription.key, socket_to(*next, subscription.key));
-    ready_.push_back(reader);
+    subscription.reader =
+        std::make_shared<Reader>(io_, peer, endpoint, subscription.key, socket_to(endpoint, subscription.key));
+    ready_.push_back(subscription.reader);
   } catch (const zmq::error_t&) {
     subscription.is_due = true;  // the next beat tries again, and hears() reports a lasting failure
   }
@@ -237,6 +251,7 @@ std::size_t Gossip::next(NodeId& peer, zmq::message_t& last) {
       continue;
     }
     peer = reader->peer;
+    reader->silent_intervals = 0;
     ready_.pop_front();
     ready_.push_back(reader);
     return parts;

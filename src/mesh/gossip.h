@@ -43,11 +43,11 @@ class Gossip {
   /// Reads the gossip of that peer from the next beat() on, at its advertised address.
   void subscribe(const NodeId& peer, const Address& address);
   void unsubscribe(const NodeId& peer);
-  /// The peer's process has this public key. Its host name may have another address by now.
+  /// The peer's process has this public key. Its host name may have another address by now, so it is looked up at once.
   void look_up_again(const NodeId& peer, const std::string& key);
   /// Reads no more gossip of the peer until look_up_again().
   void forget(const NodeId& peer);
-  /// Every kHelloInterval: looks up the names that are due.
+  /// Every kHelloInterval: looks up the names that are due, and replaces connections on which gossip has stopped.
   void beat();
   /// Every kHelloInterval while the peer has a link: connects anew if its gossip does not come.
   void expect(const NodeId& peer);
@@ -77,7 +77,7 @@ class Gossip {
   /// Of one turn: gossip must not keep links waiting.
   static constexpr std::size_t kMessagesMax = 256;
 
-  /// A SUB socket that is connected to one endpoint with one key. It is replaced when either changes.
+  /// A SUB socket that is connected to one endpoint with one key. It is replaced when either changes, or when it falls silent.
   struct Reader;
 
   struct Subscription {
@@ -98,7 +98,9 @@ class Gossip {
   bool may_connect(const Subscription& subscription) const {
     return public_key_.empty() || !subscription.key.empty();
   }
+  void look_up_if_due(const NodeId& peer, Subscription& subscription);
   void connect(const NodeId& peer, Subscription& subscription, const std::vector<TcpEndpoint>& found);
+  void replace_reader(const NodeId& peer, Subscription& subscription, const TcpEndpoint& endpoint);
   /// Throws zmq::error_t when the process has no file descriptors left.
   zmq::socket_t socket_to(const TcpEndpoint& endpoint, const std::string& key);
 

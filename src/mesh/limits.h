@@ -15,9 +15,7 @@ constexpr milliseconds kHelloInterval{500};
 /// A link whose other end sends nothing for this long, and up to an interval more, is cut. Not less than the core's
 /// limit for a peer with a link: the loop answers Hellos itself, and one that is late is not dead.
 constexpr milliseconds kLinkTimeout{2000};
-/// A connection for gossip on which ZeroMQ's own heartbeats are missing for this long has failed.
-constexpr milliseconds kGossipTimeout{1500};
-/// If a linked peer's gossip does not come for this long, it is connected anew. Peers send some every half second.
+/// If a peer's gossip stops for this long, or does not begin although it has a link, it is connected again. Peers send some every half second.
 constexpr milliseconds kGossipSilence{2000};
 /// After this time without it, something must be between the nodes that lets no gossip pass.
 constexpr milliseconds kGossipLost{10'000};
