@@ -11,7 +11,9 @@
 #include <string_view>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/cluster_config.h"
+#include "mesh/beat_phase.h"
 #include "mesh/dialler.h"
 #include "mesh/gossip.h"
 #include "mesh/intake.h"
@@ -126,7 +128,7 @@ void Mesh::Impl::list_keys() {
 
 void Mesh::Impl::schedule_beat() {
   // From now on, not from the last one: a loop that was late does not take others for silent.
-  beat_timer.expires_after(kHelloInterval);
+  beat_timer.expires_after(until_next_beat(wall_us()));
   beat_timer.async_wait([this, running = std::weak_ptr<int>(alive)](const asio::error_code& cancelled) {
     if (cancelled || running.expired()) return;
     // First, so that an exception in one beat does not end all later ones.
