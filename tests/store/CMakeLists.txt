@@ -29,7 +29,7 @@ inkmesh_test(test_store_damage
 target_include_directories(test_store_damage SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
 
 add_executable(fill_store EXCLUDE_FROM_ALL fill_store.cpp)
-target_link_libraries(fill_store PRIVATE inkmesh_store)
+target_link_libraries(fill_store PRIVATE inkmesh_config inkmesh_store)
 
 add_executable(age_store age_store.cpp)
 target_link_libraries(age_store PRIVATE inkmesh_test_code inkmesh_store inkmesh_yjs)
