@@ -8,8 +8,9 @@
 namespace inkmesh::core {
 namespace {
 
-/// The approximate limit on channels that are offered and not yet confirmed.
-constexpr std::size_t kMovedAtOnce = 128;
+/// The approximate limit on channels that are offered and not yet confirmed. Confirmed ones are replaced with the next tick, so a node hands
+/// off about 5,000 a second at most.
+constexpr std::size_t kMovedAtOnce = 256;
 
 }  // namespace
 
