@@ -12,6 +12,7 @@
 #include <memory>
 #include <stdexcept>
 #include <string_view>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -359,6 +360,11 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});
+  }
+  if (const int error = store->scheduling_error(); error != 0) {
+    log(Severity::info,
+        "checkpoints cannot yield to other threads, so some strokes take longer. Allow the system call sched_setattr",
+        {{"error", std::generic_category().message(error)}});
   }
   Webhooks webhooks(self, *store);
   StartState start = start_state(file, self, options, *store, stored);
