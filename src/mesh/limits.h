@@ -12,8 +12,9 @@ using std::chrono::milliseconds;
 
 /// Both ends of a link introduce themselves again after this time.
 constexpr milliseconds kHelloInterval{500};
-/// A link whose other end sends nothing for this long, and up to an interval more, is cut. Not less than the core's
-/// limit for a peer with a link: the loop answers Hellos itself, and one that is late is not dead.
+/// A link whose other end sends nothing for this long, and up to an interval more, is cut. About the core's limit for a peer
+/// with a link: the loop answers Hellos itself, and one that is late is not dead. It is counted in beats, so it varies by a twentieth
+/// while they shift (beat_phase.h).
 constexpr milliseconds kLinkTimeout{2000};
 /// If a peer's gossip stops for this long, or does not begin although it has a link, it is connected again. Peers send some every half second.
 constexpr milliseconds kGossipSilence{2000};

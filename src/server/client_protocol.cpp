@@ -50,7 +50,8 @@ void ClientProtocol::apply(const ServerPolicy& policy) {
 
 Rate ClientProtocol::publish_rate(const ClientState& client) const {
   const std::uint32_t as_back_end = client.back_ends == 0 ? 0 : limits_.back_end_publish_per_s / client.back_ends;
-  return {std::max(limits_.publish_per_s, as_back_end), kPublishBurstS * limits_.publish_per_s};
+  const std::uint32_t per_s = std::max(limits_.publish_per_s, as_back_end);
+  return {per_s, kPublishBurstS * per_s};
 }
 
 // ---- names and tokens -----------------------------------------------------------------------------------------------

@@ -121,7 +121,7 @@ class ClientProtocol {
     return frame_limits_;
   }
   /// The nth back end of an address has an nth of the rate for back ends, so that many connections cannot multiply it. No client has less
-  /// than limits.publish_per_s, and all have the same burst.
+  /// than limits.publish_per_s.
   Rate publish_rate(const ClientState& client) const;
 
  protected:

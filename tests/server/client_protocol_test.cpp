@@ -159,13 +159,13 @@ TEST_F(ClientProtocolTest, PublishesOverTheRateAreRefusedWithRetryMs) {
   EXPECT_EQ(requests.size(), 51U);
 }
 
-TEST_F(ClientProtocolTest, ABackEndHasItsOwnRateButTheSameBurst) {
+TEST_F(ClientProtocolTest, ABackEndHasItsOwnRateAndTenTimesAsManyAtOnce) {
   limits.back_end_publish_per_s = 40;
   client.back_ends = 2;
   EXPECT_TRUE(has(say(R"({"type":"hello"})"), R"("publish_per_s":20,"signal_per_s":3)"));
-  for (int i = 0; i < 60; ++i)
+  for (int i = 0; i < 210; ++i)
     say(kPublish);
-  EXPECT_EQ(requests.size(), 50U);
+  EXPECT_EQ(requests.size(), 200U);
   for (int i = 0; i < 20; ++i)
     EXPECT_EQ(say(kPublish, 2'000), "");
   EXPECT_TRUE(has(say(kPublish, 2'000), "more than 20 publishes a second"));

@@ -115,10 +115,10 @@ class Work {
     SimClient* client = any_client();
     const Channel& channel = random_.pick(channels_);
     if (client == nullptr || client->subscriptions().count(channel) == 0) return;
-    const std::vector<StrokePtr>& strokes = client->subscription(channel).strokes;
+    const Strokes& strokes = client->subscription(channel).strokes;
     if (strokes.empty()) return;
     if (random_.chance(50)) return client->clear(channel);
-    const Stroke& stroke = *random_.pick(strokes);
+    const Stroke& stroke = *strokes[random_.below(strokes.size())];
     const Seq first = stroke.seq - random_.below(std::min<Seq>(stroke.seq, 4));
     RangeSet named;
     named.add(stroke.origin, {random_.chance(500) ? first : stroke.seq, stroke.seq});

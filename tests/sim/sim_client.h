@@ -80,11 +80,11 @@ class SimClient : public ServerUser {
     bool overlaps = false;  ///< strokes of an earlier subscription on this connection may still arrive
     RequestId request = 0;  ///< 0: none on this connection
     Cursor seen;
-    Cursor start;    ///< of the first answer
-    Cursor at_node;  ///< with StartAt::Kind::last: what the node had stored when it got the first request
-    Cursor asked;    ///< the cursor that was sent last
-    std::vector<StrokePtr> strokes;  ///< gaps too
-    RangeSet removed;                ///< what the strokes and gaps have named
+    Cursor start;      ///< of the first answer
+    Cursor at_node;    ///< with StartAt::Kind::last: what the node had stored when it got the first request
+    Cursor asked;      ///< the cursor that was sent last
+    Strokes strokes;   ///< gaps too
+    RangeSet removed;  ///< what the strokes and gaps have named
     using PresentClients = std::set<std::pair<ClientName, NodeId>>;
     /// The presence as the client knows it: the node's list, which many clients share, and later changes.
     struct PresenceView {

@@ -231,7 +231,7 @@ TEST(ClientEncode, LargeRemovalsFitTheirBatch) {
     ranges.push_back({seq, seq});
   Stroke removal = *stroke(8, std::string(kDataBytesMax, '1'));
   removal.removes = named({{"ws1~5k2m9x1q", ranges}});
-  for (const std::string& message : encode_strokes(Strokes(9, std::make_shared<Stroke>(removal))))
+  for (const std::string& message : encode_strokes(std::vector<StrokePtr>(9, std::make_shared<Stroke>(removal))))
     EXPECT_LE(message.size(), kBatchBytesMax);
 }
 
@@ -285,7 +285,7 @@ TEST(ClientEncode, LongestNamesFitTheirBatch) {
       Stroke{std::string(kChannelBytesMax, 'c'), std::string(kNodeIdBytesMax, 'n') + "~00000000", kNumberMax,
              kNumberMax, std::string(kClientBytesMax, 'a'), kNumberMax, std::string(kDataBytesMax, '1'), true});
   for (std::size_t n = 2; n <= 12; ++n) {
-    for (const std::string& message : encode_strokes(Strokes(n, longest)))
+    for (const std::string& message : encode_strokes(std::vector<StrokePtr>(n, longest)))
       EXPECT_LE(message.size(), kBatchBytesMax);
   }
 }

@@ -162,6 +162,8 @@ template <class... T>
 bool equal(const std::variant<T...>& a, const std::variant<T...>& b);
 bool equal(const StrokePtr& a, const StrokePtr& b);
 template <class T>
+bool equal(const SmallVector<T>& a, const SmallVector<T>& b);
+template <class T>
 bool equal(const std::shared_ptr<const T>& a, const std::shared_ptr<const T>& b);
 
 template <class T>
@@ -171,6 +173,11 @@ bool equal(const std::optional<T>& a, const std::optional<T>& b) {
 
 template <class T>
 bool equal(const std::vector<T>& a, const std::vector<T>& b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const T& x, const T& y) { return equal(x, y); });
+}
+
+template <class T>
+bool equal(const SmallVector<T>& a, const SmallVector<T>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const T& x, const T& y) { return equal(x, y); });
 }
 

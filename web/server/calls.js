@@ -1,4 +1,4 @@
-// For each call: its options, and the few fields that it refuses or warns about. docs/apps/back_ends.md has the same lists.
+// For each call: its options, and the few fields that it refuses or warns about.
 // An option that is also listed as ignored causes a warning in snake case.
 import { ANY, COUNT, DURATION, FLAG, FUNCTION, NAME, TABLE, TIME, TIMER, refuse, warnOnce } from './arguments.js';
 
