@@ -73,7 +73,7 @@ inline Append make_append(const Channel& channel, const Origin& origin, Seq firs
   return append;
 }
 
-inline Append append_of(std::vector<StrokePtr> strokes) {
+inline Append append_of(Strokes strokes) {
   Append append;
   for (StrokePtr& stroke : strokes) {
     const std::uint64_t running_hash = next_running_hash(0, *stroke);
