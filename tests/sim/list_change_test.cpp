@@ -33,7 +33,8 @@ class Cluster {
  public:
   static constexpr unsigned kDrawings = 300;
 
-  Cluster(const Options& options, unsigned running, bool has_places = true) : world(options) {
+  Cluster(const Options& options, unsigned running, bool has_places = true, unsigned drawings = kDrawings)
+      : world(options) {
     for (NodeIndex node = 0; node < world.size(); ++node) {
       world.node(node).set_list(first(running));
       world.node(node).set_absent(node >= running);
@@ -43,7 +44,7 @@ class Cluster {
     world.run_for(3_s);
     for (NodeIndex node = 0; node < running; ++node) {
       SimClient& author = world.client("author" + std::to_string(node), node);
-      for (unsigned number = node; number < kDrawings; number += running)
+      for (unsigned number = node; number < drawings; number += running)
         author.publish(drawing(number));
     }
     world.run_for(15_s);  // the drawings are at rest
@@ -134,7 +135,8 @@ TEST(ListChange, ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw) {
 }
 
 TEST(ListChange, TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce) {
-  Cluster cluster(calm(6, 2, 2), 3);
+  // More than a node offers at once, so that the move takes several ticks.
+  Cluster cluster(calm(6, 2, 2), 3, true, 3 * Cluster::kDrawings);
   World& world = cluster.world;
   cluster.reload(first(6));
   for (NodeIndex node = 3; node < 6; ++node)
