@@ -154,6 +154,7 @@ export class Node {
 }
 
 export class Cluster {
+  static #unstopped = new Set();
   #keys = new Map(); // node id -> public key
 
   /**
@@ -183,6 +184,7 @@ export class Cluster {
     await prepare?.(cluster);
     await (withoutKeys ? cluster.writeConfig() : cluster.addKeys());
     if (relayed) await cluster.relay();
+    Cluster.#unstopped.add(cluster);
     return cluster;
   }
 
@@ -323,7 +325,9 @@ export class Cluster {
   }
 
   async stop() {
-    endAllOpen();
+    Cluster.#unstopped.delete(this);
+    // Another test of the file may be running beside this one.
+    endAllOpen([...Cluster.#unstopped].flatMap(({ nodes }) => nodes.filter((node) => node.running).map((node) => node.port)));
     await Promise.all(this.nodes.map((node) => node.child?.stop()));
     for (const { relays } of this.links ?? []) for (const relay of relays) await relay.close();
     await rm(this.folder, { recursive: true, force: true });

@@ -14,15 +14,22 @@ export const sanitized = Boolean(process.env.INKMESH_SANITIZE);
 /** The factor for time limits. */
 export const patience = sanitized ? 5 : 1;
 
-const open = new Set();
-/** Registers a connection that endAllOpen() closes if a failed test leaves it open. Returns a function to unregister it. */
-export function whileOpen(end) {
-  open.add(end);
+const open = new Map(); // the function that ends a connection -> its port
+/**
+ * Registers a connection that endAllOpen() closes if a failed test leaves it open. Returns a function to unregister it.
+ * `url`: where it leads, if tests with clusters of their own run concurrently.
+ */
+export function whileOpen(end, url) {
+  open.set(end, url && Number(new URL(url).port));
   return () => open.delete(end);
 }
-export function endAllOpen() {
-  for (const end of open) end();
-  open.clear();
+/** `sparedPorts`: connections to these stay open. */
+export function endAllOpen(sparedPorts = []) {
+  for (const [end, port] of open) {
+    if (sparedPorts.includes(port)) continue;
+    end();
+    open.delete(end);
+  }
 }
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));

@@ -9,7 +9,7 @@ export class Wire {
   static async open(url, { protocols = ['inkmesh.v1'], headers, hello, token, perMessageDeflate = false } = {}) {
     const wire = new Wire();
     wire.socket = new WebSocket(url, protocols, { headers, perMessageDeflate, skipUTF8Validation: false });
-    const forget = whileOpen(() => wire.socket.terminate());
+    const forget = whileOpen(() => wire.socket.terminate(), url);
     wire.received = [];
     wire.waiting = [];
     wire.closed = new Promise((resolve) => {
