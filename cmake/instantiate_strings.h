@@ -7,4 +7,4 @@
 #include <bits/c++config.h>
 
 #undef _GLIBCXX_EXTERN_TEMPLATE
-#define _GLIBCXX_EXTERN_TEMPLATE -1
+#define _GLIBCXX_EXTERN_TEMPLATE (-1)  // NOLINT(bugprone-reserved-identifier): a setting of libstdc++

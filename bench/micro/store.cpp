@@ -116,7 +116,7 @@ void read_delta(benchmark::State& state, Open open) {
   for (auto _ : state) {
     const ReadDone done = folder.store->read(read);
     if (done.strokes.size() != static_cast<std::size_t>(state.range(0))) state.SkipWithError("wrong number of strokes");
-    benchmark::DoNotOptimize(done.strokes.data());
+    benchmark::DoNotOptimize(done.strokes.begin());
   }
   state.SetItemsProcessed(state.iterations() * state.range(0));
 }

@@ -16,10 +16,12 @@ endif()
 add_executable(inkmesh_false_peer EXCLUDE_FROM_ALL
   $<TARGET_OBJECTS:inkmesh> false_peer/false_peer.cpp ../wire/mesh_samples.cpp ../wire/random_values.cpp)
 set(encode _ZN7inkmesh4wire6encodeB5cxx11ERKNS_) # the symbol of wire::encode(), up to its parameter's type
+set(encode_frame _ZN7inkmesh4wire6encodeERKNS_5FrameENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE)
 set(decode_hello _ZN7inkmesh4wire12decode_helloESt17basic_string_viewIcSt11char_traitsIcEE)
-target_compile_definitions(inkmesh_false_peer PRIVATE INKMESH_ENCODE="${encode}" INKMESH_DECODE_HELLO="${decode_hello}")
+target_compile_definitions(inkmesh_false_peer PRIVATE
+  INKMESH_ENCODE="${encode}" INKMESH_ENCODE_FRAME="${encode_frame}" INKMESH_DECODE_HELLO="${decode_hello}")
 target_compile_options(inkmesh_false_peer PRIVATE ${INKMESH_LESS_OPTIMIZED})
 target_include_directories(inkmesh_false_peer PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(inkmesh_false_peer PRIVATE inkmesh_common inkmesh_cli inkmesh_wire)
 target_link_options(inkmesh_false_peer PRIVATE
-  LINKER:--wrap=${decode_hello},--wrap=${encode}5FrameE,--wrap=${encode}5HelloE,--wrap=${encode}13GossipMessageE)
+  LINKER:--wrap=${decode_hello},--wrap=${encode_frame},--wrap=${encode}5HelloE,--wrap=${encode}13GossipMessageE)

@@ -12,10 +12,10 @@
 
 namespace inkmesh::test {
 
-std::string real_encode(const Frame& frame) asm("__real_" INKMESH_ENCODE "5FrameE");
+std::string real_encode(const Frame& frame, std::string spare = {}) asm("__real_" INKMESH_ENCODE_FRAME);
 std::string real_encode(const Hello& hello) asm("__real_" INKMESH_ENCODE "5HelloE");
 std::string real_encode(const GossipMessage& message) asm("__real_" INKMESH_ENCODE "13GossipMessageE");
-std::string false_encode(const Frame& frame) asm("__wrap_" INKMESH_ENCODE "5FrameE");
+std::string false_encode(const Frame& frame, std::string spare) asm("__wrap_" INKMESH_ENCODE_FRAME);
 std::string false_encode(const Hello& hello) asm("__wrap_" INKMESH_ENCODE "5HelloE");
 std::string false_encode(const GossipMessage& message) asm("__wrap_" INKMESH_ENCODE "13GossipMessageE");
 std::optional<Hello> real_decode(std::string_view bytes) asm("__real_" INKMESH_DECODE_HELLO);
@@ -126,8 +126,8 @@ FalsePeer& false_peer() {
 
 }  // namespace
 
-std::string false_encode(const Frame& frame) {
-  return real_encode(false_peer().instead_of(frame));
+std::string false_encode(const Frame& frame, std::string spare) {
+  return real_encode(false_peer().instead_of(frame), std::move(spare));
 }
 std::string false_encode(const Hello& hello) {
   return real_encode(false_peer().instead_of(hello));

@@ -176,6 +176,12 @@ class Falsifier {
                   Value(values.front()));
   }
   template <class Value>
+  void walk(std::string_view field, SmallVector<Value>& values) {
+    std::vector<Value> copy(values.begin(), values.end());
+    walk(field, copy);
+    values = std::move(copy);
+  }
+  template <class Value>
   void walk(std::string_view field, std::shared_ptr<const Value>& pointer) {
     if (pointer == nullptr) return;
     Value copy = *pointer;
