@@ -211,6 +211,8 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
   if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");
   umask(S_IRWXG | S_IRWXO);
   if (fchmod(lock_.get(), S_IRWXU) != 0) throw folder_refusal(path_, " cannot be closed to other users: ", errno);
+  // Before data.mdb, because an empty hint is how prepare_update() recognizes a first run that was killed.
+  if (!has_file()) const store::HintFile created(path_ + "/data.hint");
   // Only the disk limits a backup.
   store::LmdbSettings settings{path_, std::filesystem::space(path_).capacity >> 20U << 20U, store::kBackupOwner};
   settings.reads_ahead = false;  // a run starts with a cold page cache, and needs a few scattered pages for each change

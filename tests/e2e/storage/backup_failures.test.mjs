@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { watch } from 'node:fs';
 import { chown, cp, mkdir, readFile, readdir, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
@@ -117,6 +118,17 @@ describe('with one node', () => {
     await killedRun(test, folder, MIB);
     assert.match((await exits(5, ['backup', '--check', folder])).stdout, /^complete +never/m);
     assert.match((await restore(folder, await newNode(test), 5)).stderr, /MAY BE MISSING/);
+  });
+
+  it('a first run creates its hint before data.mdb, so that a kill in between never looks like damage', async (test) => {
+    const folder = newFolder();
+    await mkdir(folder);
+    const created = [];
+    const watcher = watch(folder, (_, name) => created.push(name));
+    test.after(() => watcher.close());
+    await exits(0, ['backup', await proxy(test, MIB, () => false), folder]);
+    await until('data.mdb is created', () => created.includes('data.mdb'));
+    assert.equal(created.find((name) => name.startsWith('data.')), 'data.hint');
   });
 
   it('a run outlasts a short loss of the connection', async (test) => {
