@@ -10,14 +10,12 @@ import { Cluster, inkmesh } from '../../tests/e2e/support/cluster.mjs';
 import { Child, sleep, until } from '../../tests/e2e/support/process.mjs';
 import { figure } from './figure.mjs';
 import { mustRun } from './support/must_run.mjs';
+import { quantile } from './support/quantile.mjs';
 
 const LONG_MS = 1_800_000;
 const ROUNDS = 15;
 /** A built fill_store, to measure without a build folder. */
 const { FILL_STORE } = process.env;
-
-/** @param {number[]} values @param {number} share */
-const quantile = (values, share) => values.sort((a, b) => a - b)[Math.floor(values.length * share)];
 
 /** @type {any[]} */
 const clusters = [];

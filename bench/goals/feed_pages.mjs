@@ -5,12 +5,10 @@ import { Cluster } from '../../tests/e2e/support/cluster.mjs';
 import { getJson } from '../../tests/e2e/support/listings.mjs';
 import { figure } from './figure.mjs';
 import { mustRun } from './support/must_run.mjs';
+import { quantile } from './support/quantile.mjs';
 
 const ROUNDS = 300;
 const SIZES = [10_000, 1_000_000];
-
-/** @param {number[]} values */
-const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 
 /** @type {any[]} */
 const clusters = [];
@@ -43,7 +41,7 @@ try {
         assert.equal((page.changes ?? page.entries).length, 1_000);
       }
     }
-    const [few, many] = times.map(median);
+    const [few, many] = times.map((values) => quantile(values, 0.5));
     figure(`${route}: 1,000 entries of a million`, many, 'ms', { atMost: 50 });
     figure(`${route}: that time to the one with ten thousand`, many / few, 'times', { atMost: 2 });
   }
