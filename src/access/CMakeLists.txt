@@ -1,4 +1,4 @@
 find_package(OpenSSL 3 REQUIRED)
 
 inkmesh_library(inkmesh_access)
-target_link_libraries(inkmesh_access PUBLIC inkmesh_model OpenSSL::SSL PRIVATE inkmesh_wire)
+target_link_libraries(inkmesh_access PUBLIC inkmesh_model OpenSSL::SSL)

@@ -15,8 +15,8 @@
 
 #include "access/encoding.h"
 #include "access/jwk.h"
+#include "base/json_scanner.h"
 #include "base/unicode_text.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::access {
 namespace {
@@ -281,53 +281,53 @@ class KeyReader {
   }
 
   bool read_json(std::string_view text, unsigned nesting) {
-    wire::JsonScanner scanner(text, kJsonDepthMax);
-    wire::JsonSlice value;
-    if (!scanner.value(value) || !scanner.end() || value.kind == wire::JsonKind::number) return false;
+    JsonScanner scanner(text, kJsonDepthMax);
+    JsonSlice value;
+    if (!scanner.value(value) || !scanner.end() || value.kind == JsonKind::number) return false;
     read_value(value, {}, nesting);
     if (file_.public_keys.empty() && contains(text, "\"jwks_uri\"")) read_other_form(text);
     return true;
   }
 
   /// `name`: of the member that has this value.
-  void read_value(const wire::JsonSlice& value, const std::string& name, unsigned nesting) {
+  void read_value(const JsonSlice& value, const std::string& name, unsigned nesting) {
     if (nesting > kNestingMax) return;
-    if (value.kind == wire::JsonKind::string) {
-      const std::string text = wire::unescape(value.text).value_or("");
+    if (value.kind == JsonKind::string) {
+      const std::string text = json_unescape(value.text).value_or("");
       // Firebase and Google name each certificate by its kid.
       if (text.size() >= kEncodedBytesMin) read(text, contains(text, "BEGIN CERTIFICATE") ? name : "", nesting + 1);
-    } else if (value.kind == wire::JsonKind::array) {
-      wire::JsonScanner list(value.text, kJsonDepthMax);
+    } else if (value.kind == JsonKind::array) {
+      JsonScanner list(value.text, kJsonDepthMax);
       list.begin_array();
-      for (wire::JsonSlice element; list.next_element() && list.value(element);)
+      for (JsonSlice element; list.next_element() && list.value(element);)
         read_value(element, {}, nesting + 1);
-    } else if (value.kind == wire::JsonKind::object) {
+    } else if (value.kind == JsonKind::object) {
       read_object(value.text, nesting);
     }
   }
 
   template <typename OnMember>
   static void for_each_member(std::string_view object, const OnMember& on_member) {
-    wire::JsonScanner scanner(object, kJsonDepthMax);
+    JsonScanner scanner(object, kJsonDepthMax);
     scanner.begin_object();
-    wire::JsonSlice value;
+    JsonSlice value;
     for (std::string_view key; scanner.next_member(key) && scanner.value(value);)
-      on_member(wire::unescape(key).value_or(""), value);
+      on_member(json_unescape(key).value_or(""), value);
   }
 
   void read_object(std::string_view object, unsigned nesting) {
     JwkMembers members;
-    for_each_member(object, [&members](const std::string& name, const wire::JsonSlice& value) {
-      if (value.kind == wire::JsonKind::null) return;
+    for_each_member(object, [&members](const std::string& name, const JsonSlice& value) {
+      if (value.kind == JsonKind::null) return;
       // Of the list x5c only the first string counts: the others are certificates of issuers.
-      const bool is_string = value.kind == wire::JsonKind::string;
+      const bool is_string = value.kind == JsonKind::string;
       if (is_string || name == "x5c" || name == "key_ops") {
-        members[name] = is_string ? wire::unescape(value.text).value_or("") : std::string(value.text);
+        members[name] = is_string ? json_unescape(value.text).value_or("") : std::string(value.text);
       }
     });
     if (members.count("kty") != 0) return read_jwk(members);
-    for_each_member(
-        object, [&](const std::string& name, const wire::JsonSlice& value) { read_value(value, name, nesting + 1); });
+    for_each_member(object,
+                    [&](const std::string& name, const JsonSlice& value) { read_value(value, name, nesting + 1); });
   }
 
   void read_jwk(JwkMembers& members) {
@@ -354,11 +354,11 @@ class KeyReader {
 
   /// The key of the first certificate in a JSON list; null if there is none.
   static KeyPtr key_of_chain(std::string_view json) {
-    wire::JsonScanner list(json, kJsonDepthMax);
-    wire::JsonSlice first;
-    if (!list.begin_array() || !list.next_element() || !list.value(first) || first.kind != wire::JsonKind::string)
+    JsonScanner list(json, kJsonDepthMax);
+    JsonSlice first;
+    if (!list.begin_array() || !list.next_element() || !list.value(first) || first.kind != JsonKind::string)
       return nullptr;
-    const std::string der = decode_any_base64(wire::unescape(first.text).value_or("")).value_or("");
+    const std::string der = decode_any_base64(json_unescape(first.text).value_or("")).value_or("");
     const CertificatePtr certificate = from_der<X509_free>(der, d2i_X509);
     return KeyPtr(certificate ? X509_get_pubkey(certificate.get()) : nullptr);
   }

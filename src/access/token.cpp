@@ -12,10 +12,10 @@
 #include "access/encoding.h"
 #include "access/revocations.h"
 #include "access/token_keys.h"
+#include "base/json_scanner.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "wire/json_scanner.h"
 
 #include <openssl/sha.h>
 
@@ -44,14 +44,14 @@ class Members {
  public:
   /// `what`: the object's name in errors.
   Members(std::string_view json, const std::string& what) {
-    wire::JsonScanner scanner(json, kDepthMax);
+    JsonScanner scanner(json, kDepthMax);
     std::string_view key;
     if (!scanner.begin_object()) {
       fail(what + " is no JSON object");
       return;
     }
     while (scanner.next_member(key)) {
-      wire::JsonSlice slice;
+      JsonSlice slice;
       if (!scanner.value(slice)) break;
       members_.emplace_back(text_of(key), slice);
     }
@@ -68,9 +68,9 @@ class Members {
   }
 
   std::string text(std::string_view name) {
-    const wire::JsonSlice* slice = find(name);
+    const JsonSlice* slice = find(name);
     if (slice == nullptr) return {};
-    if (slice->kind == wire::JsonKind::string) return text_of(slice->text);
+    if (slice->kind == JsonKind::string) return text_of(slice->text);
     fail(std::string(name) + " must be a string");
     return {};
   }
@@ -78,7 +78,7 @@ class Members {
   /// As text(), for a value that revocations name, and that therefore must not get lost.
   std::string identifier(std::string_view name) {
     std::string value = text(name);
-    if (error_.empty() && value.empty() && has(name) && !wire::unescape(find(name)->text))
+    if (error_.empty() && value.empty() && has(name) && !json_unescape(find(name)->text))
       fail(std::string(name) + " is not valid Unicode: it has half of a surrogate pair");
     return value;
   }
@@ -89,19 +89,19 @@ class Members {
   }
   /// Half of a surrogate pair makes a text empty.
   static std::string text_of(std::string_view quoted) {
-    return wire::unescape(quoted).value_or(std::string());
+    return json_unescape(quoted).value_or(std::string());
   }
   /// Of two members with one name, parsers take different ones. So neither counts. Serializers write null for an absent value.
-  const wire::JsonSlice* find(std::string_view name) {
+  const JsonSlice* find(std::string_view name) {
     const auto has_name = [&](const auto& member) { return member.first == name; };
     const auto found = std::find_if(members_.begin(), members_.end(), has_name);
     if (found == members_.end()) return nullptr;
     if (std::any_of(found + 1, members_.end(), has_name)) fail("the token has " + std::string(name) + " twice");
-    return found->second.kind == wire::JsonKind::null ? nullptr : &found->second;
+    return found->second.kind == JsonKind::null ? nullptr : &found->second;
   }
 
  private:
-  std::vector<std::pair<std::string, wire::JsonSlice>> members_;
+  std::vector<std::pair<std::string, JsonSlice>> members_;
   std::string error_;
 };
 
@@ -114,7 +114,7 @@ class Header : public Members {
     if (has("typ")) check_type(text("typ"));
     // RFC 7515, section 4.1.11, and RFC 7797, section 7.
     if (has("crit")) fail("the token depends on extensions (crit) that the node does not know");
-    if (const wire::JsonSlice* encoded = find("b64"); encoded != nullptr && encoded->text != "true") {
+    if (const JsonSlice* encoded = find("b64"); encoded != nullptr && encoded->text != "true") {
       fail("the token's payload must be in base64url (b64)");
     }
   }
@@ -152,9 +152,9 @@ class Claims : public Members {
   /// Some libraries write fractions of a second.
   std::int64_t seconds(std::string_view name) {
     constexpr double max = 253'402'300'800;  // the year 10000
-    const wire::JsonSlice* slice = find(name);
+    const JsonSlice* slice = find(name);
     if (slice == nullptr) return 0;
-    const double value = slice->kind == wire::JsonKind::number ? std::atof(std::string(slice->text).c_str()) : -1;
+    const double value = slice->kind == JsonKind::number ? std::atof(std::string(slice->text).c_str()) : -1;
     if (value >= 0 && value <= max) return static_cast<std::int64_t>(std::floor(value));
     fail(std::string(name) + " must be a time in seconds since 1970" +
          (value > max ? ", not in milliseconds" : ", as a number"));
@@ -163,16 +163,16 @@ class Claims : public Members {
 
   /// `aud` is one text or a list.
   bool is_for(const std::string& audience) {
-    const wire::JsonSlice* slice = find("aud");
+    const JsonSlice* slice = find("aud");
     if (slice == nullptr) return false;
-    if (slice->kind == wire::JsonKind::string) return text_of(slice->text) == audience;
-    wire::JsonScanner list(slice->text, kDepthMax);
+    if (slice->kind == JsonKind::string) return text_of(slice->text) == audience;
+    JsonScanner list(slice->text, kDepthMax);
     if (!list.begin_array()) return false;
     bool found = false;
     while (list.next_element()) {
-      wire::JsonSlice element;
+      JsonSlice element;
       if (!list.value(element)) return false;
-      found = found || (element.kind == wire::JsonKind::string && text_of(element.text) == audience);
+      found = found || (element.kind == JsonKind::string && text_of(element.text) == audience);
     }
     return found;
   }
@@ -198,8 +198,8 @@ class Claims : public Members {
  private:
   /// Of a claim that nodes write. Any other value is no error, because tokens may have any further claims.
   std::string own_text(std::string_view name) {
-    const wire::JsonSlice* slice = find(name);
-    return slice != nullptr && slice->kind == wire::JsonKind::string ? text_of(slice->text) : std::string();
+    const JsonSlice* slice = find(name);
+    return slice != nullptr && slice->kind == JsonKind::string ? text_of(slice->text) : std::string();
   }
 
   /// `fault(pattern)`: empty if the pattern is right.
@@ -207,15 +207,15 @@ class Claims : public Members {
   std::shared_ptr<const Rights> rights_in(const std::string& member, const Fault& fault) {
     auto rights = std::make_shared<Rights>();
     if (find(member)->text == "[]") return rights;  // an empty map of PHP
-    wire::JsonScanner scanner(find(member)->text, kDepthMax);
+    JsonScanner scanner(find(member)->text, kDepthMax);
     if (!scanner.begin_object()) fail(member + R"( must be an object such as {"drawing_abc":"write"})");
     std::string_view key;
     std::set<std::string> patterns;
     while (error().empty() && scanner.next_member(key)) {
-      wire::JsonSlice value;
+      JsonSlice value;
       if (!scanner.value(value)) break;
       const std::string pattern = text_of(key);
-      const auto right = value.kind == wire::JsonKind::string ? right_of(text_of(value.text)) : std::nullopt;
+      const auto right = value.kind == JsonKind::string ? right_of(text_of(value.text)) : std::nullopt;
       if (const std::string reason = fault(pattern); !reason.empty()) fail(member + ": " + reason);
       if (!right) fail(member + ": the right to " + pattern + " must be read, write or admin");
       if (!patterns.insert(pattern).second) fail(member + ": " + pattern + " is there twice");

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/close_codes.h"
 #include "base/size_text.h"
-#include "server/close_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -33,7 +33,7 @@ std::size_t opened_bytes_max(const LimitSettings& limits) {
 }  // namespace
 
 Document::Document(DocumentContext& context, DocumentClients& clients, AwarenessQueue& awareness, ConnId conn,
-                   const server::Admit& first)
+                   const Admit& first)
     : context_(context),
       clients_(clients),
       conn_(conn),
@@ -60,8 +60,8 @@ Document::~Document() {
   context_.due.cancel(conn_);
 }
 
-server::Rejection Document::deleted() {
-  return {server::kCloseGone, "the document was deleted"};
+Rejection Document::deleted() {
+  return {kCloseGone, "the document was deleted"};
 }
 
 void Document::subscribe() {
@@ -91,7 +91,7 @@ void Document::leave(Participant& person) {
   context_.due.set(conn_, close_ms_);
 }
 
-void Document::reject_all(const server::Rejection& rejection) {
+void Document::reject_all(const Rejection& rejection) {
   while (!people_.empty())
     people_.back()->reject(rejection);
 }
@@ -127,8 +127,7 @@ void Document::keep_copy(Copy copy) {
   count_memory();
 }
 
-std::optional<server::Rejection> Document::make_room_for(const yjs::Outline& news, std::size_t bytes,
-                                                         std::size_t ranges) {
+std::optional<Rejection> Document::make_room_for(const yjs::Outline& news, std::size_t bytes, std::size_t ranges) {
   // A returning client sends all deletions in one update, so the document must stay below the limit of an update. The margin is for
   // edits at other nodes, and lets people delete a little longer than they can insert.
   const std::size_t ranges_max = yjs::kRangesMax / 20 * (news.inserted.empty() ? 19 : 18);
@@ -144,20 +143,20 @@ std::optional<server::Rejection> Document::make_room_for(const yjs::Outline& new
   if (may_replace && content_.size() + bytes <= limit + content_.bytes_of(news.deletions)) return std::nullopt;
   // Before the content is loaded, what it has already cannot be told from what is new.
   if (!is_loaded_ || (bytes <= limit && (!use_updates() || merger_.make_room())))
-    return server::Rejection{server::kCloseTryAgainLater, "the document is full: the node tries to free space"};
+    return Rejection{kCloseTryAgainLater, "the document is full: the node tries to free space"};
   return too_large("the edit does not fit into");
 }
 
-server::Rejection Document::too_large(const std::string& what) {
+Rejection Document::too_large(const std::string& what) {
   return full(what + " limits.document (" + format_size(context_.settings.limits.document_bytes) + "): raise it, " +
               (rule_.keep_deleted ? "" : "delete content, ") + "or copy the content to a new room");
 }
 
 /// A close frame has room for 123 bytes.
-server::Rejection Document::full(std::string reason) {
+Rejection Document::full(std::string reason) {
   was_too_large_ = true;
   context_.due.set(conn_, context_.now_ms);
-  return {server::kCloseTooLarge, std::move(reason)};
+  return {kCloseTooLarge, std::move(reason)};
 }
 
 // ---- the core -------------------------------------------------------------------------------------------------------
@@ -193,7 +192,7 @@ void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
   content_.add(std::move(*arrived));
 }
 
-std::optional<server::Rejection> Document::after_strokes() {
+std::optional<Rejection> Document::after_strokes() {
   count_memory();
   if (content_.kept_bytes() > opened_bytes_max(context_.settings.limits))
     return too_large("the document is far beyond");
@@ -210,7 +209,7 @@ void Document::on_ack(const SendAck& ack) {
   if (safety_.passed() != passed) wake();
 }
 
-std::optional<server::Rejection> Document::on_error(const SendError& error) {
+std::optional<Rejection> Document::on_error(const SendError& error) {
   if (error.code == ErrorCode::deleted) return deleted();
   if (error.id && *error.id != subscribe_id_) {
     safety_.on_refused(*error.id);
@@ -218,7 +217,7 @@ std::optional<server::Rejection> Document::on_error(const SendError& error) {
     return std::nullopt;
   }
   if (error.code != ErrorCode::unavailable || context_.now_ms >= opened_ms_ + kSubscribeMs)
-    return server::Rejection{server::kCloseTryAgainLater, error.message};
+    return Rejection{kCloseTryAgainLater, error.message};
   subscribe_ms_ = context_.now_ms + std::max<MonotonicMs>(1, error.retry_ms);
   context_.due.set(conn_, subscribe_ms_);
   return std::nullopt;

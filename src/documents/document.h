@@ -29,7 +29,7 @@ class Participant {
   /// Something has happened that the person may be waiting for.
   virtual void wake() = 0;
   /// The person must leave.
-  virtual void reject(const server::Rejection& rejection) = 0;
+  virtual void reject(const Rejection& rejection) = 0;
 
  protected:
   ~Participant() = default;
@@ -39,14 +39,14 @@ class Document {
  public:
   /// Subscribes. The references must outlive the document, and its people must have left before its end.
   Document(DocumentContext& context, DocumentClients& clients, AwarenessQueue& awareness, ConnId conn,
-           const server::Admit& first);
+           const Admit& first);
   /// Unsubscribes.
   ~Document();
   Document(const Document&) = delete;
   Document& operator=(const Document&) = delete;
 
   /// For the people of a document that has been deleted.
-  static server::Rejection deleted();
+  static Rejection deleted();
 
   ConnId conn() const {
     return conn_;
@@ -85,7 +85,7 @@ class Document {
   std::size_t people() const {
     return people_.size();
   }
-  void reject_all(const server::Rejection& rejection);
+  void reject_all(const Rejection& rejection);
   /// Wakes all people soon.
   void wake_later();
 
@@ -118,7 +118,7 @@ class Document {
 
   /// A person wants to add these clocks, which came in an update of so many `ranges`. They take so many `bytes`, together with the edits
   /// that are on their way. Returns why that is not possible.
-  std::optional<server::Rejection> make_room_for(const yjs::Outline& news, std::size_t bytes, std::size_t ranges);
+  std::optional<Rejection> make_room_for(const yjs::Outline& news, std::size_t bytes, std::size_t ranges);
   void on_edit() {
     merger_.on_edit();
     is_edited_ = true;
@@ -130,10 +130,10 @@ class Document {
   /// `author`: the person of this node who has sent it; 0: none.
   void on_stroke(const StrokePtr& stroke, PersonId author);
   /// After some strokes. Returns why the document cannot stay open.
-  std::optional<server::Rejection> after_strokes();
+  std::optional<Rejection> after_strokes();
   void on_ack(const SendAck& ack);
   /// Returns why the document cannot stay open.
-  std::optional<server::Rejection> on_error(const SendError& error);
+  std::optional<Rejection> on_error(const SendError& error);
 
   // ---- time and memory ----------------------------------------------------------------------------------------------
 
@@ -162,8 +162,8 @@ class Document {
   void subscribe();
   void wake();
   void count_memory();
-  server::Rejection too_large(const std::string& what);
-  server::Rejection full(std::string reason);
+  Rejection too_large(const std::string& what);
+  Rejection full(std::string reason);
 
   DocumentContext& context_;
   DocumentClients& clients_;

@@ -5,9 +5,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/close_codes.h"
 #include "base/websocket_frame.h"
 #include "documents/document_framing.h"
-#include "server/close_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -25,7 +25,7 @@ constexpr std::size_t kWaitingHeadsBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-DocumentClient::DocumentClient(DocumentContext& context, const server::OfNewcomer& first)
+DocumentClient::DocumentClient(DocumentContext& context, const OfNewcomer& first)
     : conn(first.conn),
       name(first.client),
       share(first.share),
@@ -35,12 +35,12 @@ DocumentClient::DocumentClient(DocumentContext& context, const server::OfNewcome
       held_for_people_(context.for_people, share),
       sent_ms_(context.now_ms) {}
 
-DocumentClient& DocumentClients::open(const server::OfNewcomer& request) {
+DocumentClient& DocumentClients::open(const OfNewcomer& request) {
   std::unique_ptr<DocumentClient>& client = clients_[request.conn];
   if (client != nullptr) return *client;
   client = std::make_unique<DocumentClient>(context_, request);
   waiting_.enter(*client, request.share);
-  if (request.dialect != server::Dialect::request) silence_.set(request.conn, context_.now_ms + kSilentMs);
+  if (request.dialect != Dialect::request) silence_.set(request.conn, context_.now_ms + kSilentMs);
   return *client;
 }
 
@@ -56,9 +56,9 @@ void DocumentClients::remove(ConnId conn) {
   waiting_.leave(*client.mapped());
 }
 
-void DocumentClients::close(DocumentClient& client, const server::Rejection& rejection) {
+void DocumentClients::close(DocumentClient& client, const Rejection& rejection) {
   if (std::exchange(client.is_closing_, true)) return;
-  if (client.dialect == server::Dialect::request) {
+  if (client.dialect == Dialect::request) {
     context_.output.answers.push_back({client.conn, rejection});
   } else {
     context_.output.closes.push_back({client.conn, rejection.code, rejection.reason});
@@ -68,7 +68,7 @@ void DocumentClients::close(DocumentClient& client, const server::Rejection& rej
 void DocumentClients::count(DocumentClient& client, std::size_t bytes_before, std::size_t bytes) {
   client.people_bytes_ += bytes - bytes_before;
   if (!client.held_for_people_.set(client.people_bytes_))
-    close(client, {server::kCloseTryAgainLater, "requests of your address take too much memory"});
+    close(client, {kCloseTryAgainLater, "requests of your address take too much memory"});
 }
 
 // ---- sending --------------------------------------------------------------------------------------------------------
@@ -78,12 +78,7 @@ bool DocumentClients::has_room(const Addressee& to, std::size_t bytes) const {
 }
 
 void DocumentClients::add_frames(const Recipients& to, std::string&& frames) {
-  server::Outgoing outgoing;
-  outgoing.to = to;
-  outgoing.credit_bytes = frames.size();
-  outgoing.frames = share_bytes(std::move(frames));
-  outgoing.kind = ConnKind::binary;
-  context_.output.frames.push_back(std::move(outgoing));
+  context_.output.frames.push_back({to, share_bytes(std::move(frames))});
 }
 
 void DocumentClients::send(const std::vector<const Addressee*>& to, const DocumentMessage& message) {
@@ -115,13 +110,13 @@ void DocumentClients::send(const std::vector<const Addressee*>& to, const Docume
 void DocumentClients::send(const Addressee& to, const DocumentMessage& message, bool is_shared) {
   DocumentClient& client = to.client;
   if (client.is_closing_) return;
-  if (client.dialect == server::Dialect::request) return context_.output.answers.push_back({client.conn, message});
+  if (client.dialect == Dialect::request) return context_.output.answers.push_back({client.conn, message});
   auto framed = encode_for(client.dialect, to.name, message);
-  if (const auto* const rejection = std::get_if<server::Rejection>(&framed)) return close(client, *rejection);
+  if (const auto* const rejection = std::get_if<Rejection>(&framed)) return close(client, *rejection);
   auto* const encoded = std::get_if<EncodedMessage>(&framed);
   if (encoded == nullptr) return;
   if (client.outlet_.own_bytes() > std::max(window_bytes_, kWaitingHeadsBytes) + client.people_bytes_)
-    return close(client, {server::kCloseTryAgainLater, "the client does not read its messages"});
+    return close(client, {kCloseTryAgainLater, "the client does not read its messages"});
   const std::size_t body_bytes = encoded->body == nullptr ? 0 : encoded->body->size();
   context_.served_bytes += encoded->head.size() + body_bytes;
   if (!is_shared) client.body_bytes_ += body_bytes;
@@ -140,7 +135,7 @@ void DocumentClients::pump(DocumentClient& client) {
   if (client.outlet_.empty()) client.body_bytes_ = 0;
   if (client.held_bodies_.set_for_messages(client.body_bytes_)) return;
   client.outlet_ = {};
-  close(client, {server::kCloseTryAgainLater, "long messages of your address take too much memory"});
+  close(client, {kCloseTryAgainLater, "long messages of your address take too much memory"});
 }
 
 void DocumentClients::on_credit(const SendCredit& credit) {

@@ -16,22 +16,22 @@
 #include "documents/document_context.h"
 #include "documents/document_message.h"
 #include "documents/document_outlet.h"
+#include "documents/document_requests.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
-#include "server/document_requests.h"
 
 namespace inkmesh::node {
 
 /// A connection, or an HTTP request.
 class DocumentClient : public FairQueue::Member {
  public:
-  DocumentClient(DocumentContext& context, const server::OfNewcomer& first);
+  DocumentClient(DocumentContext& context, const OfNewcomer& first);
 
   const ConnId conn;
   const ClientName name;
   const std::uint64_t share;  ///< see ConnOpened
-  const server::Dialect dialect;
+  const Dialect dialect;
 
  private:
   friend class DocumentClients;
@@ -50,7 +50,7 @@ class DocumentClient : public FairQueue::Member {
 /// How a person is reached.
 struct Addressee {
   DocumentClient& client;
-  const std::string name;  ///< see server::OfDocument
+  const std::string name;  ///< see OfDocument
   const PersonId id;
   bool waits = false;  ///< see DocumentClients::wait()
 };
@@ -65,13 +65,13 @@ class DocumentClients {
   }
 
   /// The request's client, which may be new.
-  DocumentClient& open(const server::OfNewcomer& request);
+  DocumentClient& open(const OfNewcomer& request);
   /// Null: it is not open.
   DocumentClient* find(ConnId conn) const;
   /// The connection has ended, and its people are gone.
   void remove(ConnId conn);
   /// Closes the connection, after what it was sent.
-  void close(DocumentClient& client, const server::Rejection& rejection);
+  void close(DocumentClient& client, const Rejection& rejection);
   /// The memory of one of the client's people has changed. Closes the connection if its address takes too much.
   void count(DocumentClient& client, std::size_t bytes_before, std::size_t bytes);
 

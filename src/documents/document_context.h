@@ -10,13 +10,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/byte_shares.h"
 #include "documents/deadlines.h"
 #include "documents/document_output.h"
 #include "documents/document_settings.h"
 #include "documents/document_stats.h"
 #include "inkmesh/config.h"
 #include "inkmesh/types.h"
-#include "server/byte_shares.h"
 
 namespace inkmesh::node {
 
@@ -29,7 +29,7 @@ inline SharedBytes share_bytes(std::string&& bytes) {
 
 /// Memory that clients make the node hold, see HeldBytes.
 struct HeldPool {
-  server::ByteShares shares;
+  ByteShares shares;
   std::uint64_t bytes = 0;
   std::uint64_t bytes_max = UINT64_MAX;
 };

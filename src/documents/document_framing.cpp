@@ -2,20 +2,20 @@
 
 #include <utility>
 
+#include "base/close_codes.h"
 #include "base/json_writer.h"
-#include "server/close_codes.h"
 #include "yjs/lib0.h"
 #include "yjs/messages.h"
 
 namespace inkmesh::node {
 namespace {
 
-using Framed = std::variant<std::monostate, EncodedMessage, server::Rejection>;
+using Framed = std::variant<std::monostate, EncodedMessage, Rejection>;
 
 class MessageEncoder {
  public:
-  MessageEncoder(server::Dialect dialect, std::string_view name)
-      : is_hocuspocus_(dialect == server::Dialect::hocuspocus), name_(name) {}
+  MessageEncoder(Dialect dialect, std::string_view name)
+      : is_hocuspocus_(dialect == Dialect::hocuspocus), name_(name) {}
 
   Framed operator()(const told::Admitted& admitted) const {
     return only_for_hocuspocus(yjs::Authenticated{!admitted.may_write});
@@ -26,7 +26,7 @@ class MessageEncoder {
   /// A Hocuspocus client comes back after every close code, and its other rooms share the connection. So it is closed only if coming
   /// back helps.
   Framed operator()(const told::Rejected& rejected) const {
-    if (!is_hocuspocus_ || rejected.code == server::kCloseTryAgainLater) return rejected;
+    if (!is_hocuspocus_ || rejected.code == kCloseTryAgainLater) return rejected;
     return plain(yjs::Denied{rejected.reason});
   }
   Framed operator()(const told::StateWanted& wanted) const {
@@ -85,7 +85,7 @@ class MessageEncoder {
 
 }  // namespace
 
-Framed encode_for(server::Dialect dialect, std::string_view name, const DocumentMessage& message) {
+Framed encode_for(Dialect dialect, std::string_view name, const DocumentMessage& message) {
   return std::visit(MessageEncoder(dialect, name), message);
 }
 

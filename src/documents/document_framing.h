@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "documents/document_message.h"
+#include "documents/document_requests.h"
 #include "inkmesh/types.h"
-#include "server/document_requests.h"
 
 namespace inkmesh::node {
 
@@ -17,9 +17,8 @@ struct EncodedMessage {
   SharedBytes body = nullptr;
 };
 
-/// What the client gets: nothing if its kind does not know the message, bytes, or a close frame. `name`: see server::OfDocument.
-std::variant<std::monostate, EncodedMessage, server::Rejection> encode_for(server::Dialect dialect,
-                                                                           std::string_view name,
-                                                                           const DocumentMessage& message);
+/// What the client gets: nothing if its kind does not know the message, bytes, or a close frame. `name`: see OfDocument.
+std::variant<std::monostate, EncodedMessage, Rejection> encode_for(Dialect dialect, std::string_view name,
+                                                                   const DocumentMessage& message);
 
 }  // namespace inkmesh::node

@@ -4,8 +4,8 @@
 #include <string>
 #include <variant>
 
+#include "documents/document_requests.h"
 #include "inkmesh/types.h"
-#include "server/document_requests.h"
 #include "yjs/awareness.h"
 
 namespace inkmesh::node {
@@ -18,7 +18,7 @@ struct Admitted {
 /// The token has expired: the client should send another one.
 struct TokenWanted {};
 /// The person is not in the room any more.
-using Rejected = server::Rejection;
+using Rejected = Rejection;
 
 /// Sync step 1: the client should send what a document with this state vector lacks.
 struct StateWanted {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -10,7 +11,6 @@
 #include "documents/document_stats.h"
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
-#include "server/outgoing.h"
 
 namespace inkmesh::node {
 
@@ -24,6 +24,11 @@ struct DocumentJob {
 };
 
 struct DocumentOutput {
+  /// Whole binary WebSocket frames. Once they are sent, each connection returns their size as a SendCredit.
+  struct Frames {
+    std::shared_ptr<const std::vector<ConnId>> to;  ///< ascending
+    SharedBytes bytes;
+  };
   struct Close {
     ConnId conn = 0;
     std::uint16_t code = 0;
@@ -40,7 +45,7 @@ struct DocumentOutput {
   };
   std::vector<Event> events;        ///< for the core, in order
   std::vector<SendCredit> credits;  ///< for the core, at any time: documents have taken what it delivered
-  std::vector<server::Outgoing> frames;
+  std::vector<Frames> frames;
   std::vector<Close> closes;  ///< after the frames
   std::vector<Pause> pauses;
   std::vector<Answer> answers;

@@ -90,7 +90,7 @@ std::size_t DocumentPresence::tell(Seat& seat) {
   }
   // A Hocuspocus client keeps its entries when it is rejected. And a client that has shown no state may own an entry that has ended:
   // unless it learns that entry's clock, its next states pass for late echoes.
-  const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus && seat.sender_.own.has_value();
+  const bool is_blank = seat.to_.client.dialect != Dialect::hocuspocus && seat.sender_.own.has_value();
   yjs::Awareness::News news =
       awareness_.newer({seat.told_, seat.sender_.own_client(), is_blank}, clients_.part_bytes());
   std::size_t bytes = 0;
@@ -116,7 +116,7 @@ std::size_t DocumentPresence::send(Seat& seat, yjs::AwarenessEntries entries) {
 
 void DocumentPresence::ask_if_absent(Seat& seat) {
   // The node may have dropped the entry of a Hocuspocus client unseen.
-  const bool is_hocuspocus = seat.to_.client.dialect == server::Dialect::hocuspocus;
+  const bool is_hocuspocus = seat.to_.client.dialect == Dialect::hocuspocus;
   const std::optional<yjs::Awareness::Claim>& own = seat.sender_.own;
   const bool is_absent = own ? !awareness_.is_present(own->client, seat.sender_.name) : is_hocuspocus;
   const bool may_be_echo = is_hocuspocus && seat.has_returned_ && own && !own->is_proven;
@@ -137,7 +137,7 @@ void DocumentPresence::warn(Seat& seat, std::string reason) {
   if (!std::exchange(seat.is_warned_, true)) clients_.send(seat.to_, told::AwarenessDropped{std::move(reason)});
 }
 
-bool DocumentPresence::take(Seat& seat, const server::AwarenessChange& change) {
+bool DocumentPresence::take(Seat& seat, const AwarenessChange& change) {
   yjs::Awareness::Changes changes = awareness_.take(seat.sender_, change.entries, context_.now_ms);
   if (change.entries.empty() && change.left_out == 0) changes.news = awareness_.disclaim(seat.sender_, context_.now_ms);
   context_.dropped.awareness += change.left_out;

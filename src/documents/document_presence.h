@@ -22,7 +22,7 @@ class DocumentPresence;
 class Seat : public FairQueue::Member {
  public:
   explicit Seat(Addressee& to) : to_(to), sender_{std::to_string(to.id)} {
-    sender_.may_send_old = to.client.dialect == server::Dialect::hocuspocus;
+    sender_.may_send_old = to.client.dialect == Dialect::hocuspocus;
   }
 
   /// A Hocuspocus client has sent another sync step 1. It may be a new provider, which knows nobody and sends its own entry next.
@@ -102,7 +102,7 @@ class DocumentPresence {
   void ask_if_doubtful(Seat& seat);
 
   /// False: the client's own entry may be an old one from its queue.
-  bool take(Seat& seat, const server::AwarenessChange& change);
+  bool take(Seat& seat, const AwarenessChange& change);
   /// Sends the text to all Hocuspocus clients in the room.
   void broadcast(const std::string& text);
 

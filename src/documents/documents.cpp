@@ -54,11 +54,11 @@ class Documents::Parts {
   template <typename Request>
   void handle(Request&& request) {
     auto name = names_.find({request.conn, request.name});
-    if constexpr (std::is_base_of_v<server::OfNewcomer, Request>) {
+    if constexpr (std::is_base_of_v<OfNewcomer, Request>) {
       if (name == names_.end()) name = add_person(request);
     }
     if (name == names_.end()) return;
-    if constexpr (std::is_same_v<Request, server::CloseDocument>) {
+    if constexpr (std::is_same_v<Request, CloseDocument>) {
       if (request.is_final) return remove_person(name, false);
     }
     name->second->take(std::forward<Request>(request));
@@ -105,7 +105,7 @@ class Documents::Parts {
       std::map<std::string_view, std::vector<Channel>> by_user;
       for (; name != names_.end() && name->first.first == client.conn; ++name) {
         const Person& person = *name->second;
-        if (client.dialect == server::Dialect::request || person.document() == nullptr) continue;
+        if (client.dialect == Dialect::request || person.document() == nullptr) continue;
         if (wanted.user.empty() || person.user() == wanted.user)
           by_user[person.user()].push_back(person.document()->channel());
       }
@@ -126,7 +126,7 @@ class Documents::Parts {
  private:
   using Names = std::map<std::pair<ConnId, std::string>, Person*>;
 
-  Names::iterator add_person(const server::OfNewcomer& request) {
+  Names::iterator add_person(const OfNewcomer& request) {
     const PersonId id = ++last_person_;
     const Person::Parts parts{context, clients, documents, uploads};
     Person& person = people_.try_emplace(id, parts, clients.open(request), request.name, id).first->second;
@@ -213,7 +213,7 @@ void Documents::set_memory(std::uint64_t free_bytes, std::uint64_t documents_byt
   parts_->documents.shrink_to(documents_bytes);
 }
 
-void Documents::take(server::DocumentRequest&& request, MonotonicMs now_ms) {
+void Documents::take(DocumentRequest&& request, MonotonicMs now_ms) {
   parts_->context.now_ms = now_ms;
   std::visit([this](auto& one) { parts_->handle(std::move(one)); }, request);
 }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "documents/document_output.h"
+#include "documents/document_requests.h"
 #include "documents/document_settings.h"
 #include "documents/document_stats.h"
 #include "inkmesh/cursor.h"
@@ -23,7 +24,6 @@
 #include "inkmesh/event.h"
 #include "inkmesh/survey.h"
 #include "inkmesh/types.h"
-#include "server/document_requests.h"
 
 namespace inkmesh::node {
 
@@ -48,7 +48,7 @@ class Documents {
   /// `documents_bytes`: for the content of all open documents.
   void set_memory(std::uint64_t free_bytes, std::uint64_t documents_bytes);
 
-  void take(server::DocumentRequest&& request, MonotonicMs now_ms);
+  void take(DocumentRequest&& request, MonotonicMs now_ms);
   void take(DocumentNews&& news, MonotonicMs now_ms);
   void take(const DocumentResult& result, MonotonicMs now_ms);
   /// Frames have left a connection. False: it is none of a Yjs client, and the credit is for the core.

@@ -97,7 +97,7 @@ void Download::serve(Document& document) {
 bool Download::send_copy(const Document& document) {
   const std::optional<Document::Copy>& copy = document.copy();
   if (!copy || !lacks_all()) return false;
-  if (to_.client.dialect == server::Dialect::request) return false;
+  if (to_.client.dialect == Dialect::request) return false;
   if (document.content().after(copy->position).work() > kSinceBytesMax) return false;
   send(document, *copy, true);
   return true;
@@ -107,7 +107,7 @@ void Download::combine(Document& document) {
   DocumentContent::Updates updates = document.content().after(*lacks_);
   const std::size_t work = updates.work();
   clients_.charge(to_.client, work);
-  const bool is_request = to_.client.dialect == server::Dialect::request;
+  const bool is_request = to_.client.dialect == Dialect::request;
   const bool is_copy = !is_request && lacks_all();
   const yjs::Selection selection{
       own_.empty() ? lacks_->vector : std::make_shared<const yjs::StateVector>(yjs::united(*lacks_->vector, own_)),
@@ -131,7 +131,7 @@ void Download::combine(Document& document) {
 
 void Download::send(const Document& document, const Document::Copy& copy, bool is_shared) {
   // An HTTP request gets the document as it was when the work began.
-  const bool is_all = document.content().is_current(copy.position) || to_.client.dialect == server::Dialect::request;
+  const bool is_all = document.content().is_current(copy.position) || to_.client.dialect == Dialect::request;
   for (const SharedBytes& piece : copy.pieces)
     clients_.send(to_, told::Content{piece, is_all && is_requested_ && &piece == &copy.pieces.back()}, is_shared);
   if (!is_all) return set_lacks(copy.position);

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/close_codes.h"
+#include "base/close_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -19,7 +19,7 @@ constexpr MonotonicMs kNearlyFullShownMs = 86'400'000;
 
 }  // namespace
 
-Document& OpenDocuments::open(const server::Admit& request) {
+Document& OpenDocuments::open(const Admit& request) {
   std::unique_ptr<Document>& document = by_channel_[document_channel(request.channel)];
   if (document == nullptr) {
     document = std::make_unique<Document>(context_, clients_, awareness_, ++last_conn_, request);
@@ -38,9 +38,9 @@ const Document* OpenDocuments::find(const Channel& drawing) const {
   return found == by_channel_.end() ? nullptr : found->second.get();
 }
 
-void OpenDocuments::close(Document& document, const server::Rejection& rejection) {
+void OpenDocuments::close(Document& document, const Rejection& rejection) {
   document.reject_all(rejection);
-  if (rejection.code == server::kCloseGone) {
+  if (rejection.code == kCloseGone) {
     for (Notes* const notes : {&too_large_, &nearly_full_})
       notes->erase(Channel(drawing_of(document.channel())));
   }
@@ -146,8 +146,7 @@ void OpenDocuments::close_largest(std::uint64_t bytes) {
   const std::size_t closed = std::min(largest.size(), kClosedAtOnce);
   std::partial_sort(largest.begin(), largest.begin() + static_cast<std::ptrdiff_t>(closed), largest.end(),
                     [](const Document* a, const Document* b) { return a->memory_bytes() > b->memory_bytes(); });
-  const server::Rejection rejection{server::kCloseTryAgainLater,
-                                    "documents of your address take too much memory: see limits.memory"};
+  const Rejection rejection{kCloseTryAgainLater, "documents of your address take too much memory: see limits.memory"};
   for (std::size_t next = 0; next < closed && context_.documents_bytes > bytes; ++next) {
     // Edits that have arrived are stored first.
     if (uploads_.pending_bytes(largest[next]->conn()) == 0) {

@@ -18,12 +18,12 @@ class OpenDocuments {
       : context_(context), clients_(clients), awareness_(awareness), uploads_(uploads) {}
 
   /// The request's document, which may be new.
-  Document& open(const server::Admit& request);
+  Document& open(const Admit& request);
   /// By its connection to the core. Null: it has been closed.
   Document* find(ConnId conn) const;
   const Document* find(const Channel& drawing) const;
   /// Rejects its people, and closes it.
-  void close(Document& document, const server::Rejection& rejection);
+  void close(Document& document, const Rejection& rejection);
 
   /// Lets the document do what is due, and closes it if it is not needed any more.
   void advance(Document& document);

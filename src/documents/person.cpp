@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/close_codes.h"
 #include "base/json_writer.h"
-#include "server/close_codes.h"
 #include "yjs/combine.h"
 
 namespace inkmesh::node {
@@ -26,7 +26,7 @@ constexpr std::size_t kUnitedClientsMax = 10'000;
 constexpr std::size_t kStoredRangeBytes = 64;
 
 /// The update as it is stored: without most of what the document has, and in pieces that all nodes read.
-std::vector<SharedBytes> news_in(const server::CheckedUpdatePtr& update, const yjs::Summary& stored) {
+std::vector<SharedBytes> news_in(const CheckedUpdatePtr& update, const yjs::Summary& stored) {
   const SharedBytes whole(update, &update->bytes);
   if (whole->size() <= kStoredWholeBytesMax && update->outline.is_regular) return {whole};
   yjs::Deletions known;
@@ -42,7 +42,7 @@ std::vector<SharedBytes> news_in(const server::CheckedUpdatePtr& update, const y
 
 /// Hocuspocus has no error for a stateless message, and a denial would end the room.
 told::Stateless stateless_too_long() {
-  const std::string limit = std::to_string(server::kStatelessBytesMax >> 10U) + " KiB";
+  const std::string limit = std::to_string(kStatelessBytesMax >> 10U) + " KiB";
   JsonWriter json;
   json.begin_object().member("type", "inkmesh.stateless_dropped");
   return {
@@ -74,7 +74,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
 
 // ---- rights ---------------------------------------------------------------------------------------------------------
 
-void Person::take(const server::Admit& admit) {
+void Person::take(const Admit& admit) {
   clients_.send(to_, told::Admitted{admit.may_write});
   user_ = admit.user;
   const bool is_same = std::exchange(may_write_, admit.may_write) == admit.may_write;
@@ -89,11 +89,11 @@ void Person::take(const server::Admit& admit) {
   update_presence();
 }
 
-void Person::take(const server::TokenExpired& /*expired*/) {
+void Person::take(const TokenExpired& /*expired*/) {
   clients_.send(to_, told::TokenWanted{});
 }
 
-void Person::take(const server::CloseDocument& /*close*/) {
+void Person::take(const CloseDocument& /*close*/) {
   // A provider that goes on under this name may have another Y.Doc.
   download_.request(std::make_shared<const yjs::StateVector>(), false);
   disown_uploads();
@@ -115,10 +115,10 @@ void Person::exchange() {
   wake();
 }
 
-void Person::reject(const server::Rejection& rejection) {
+void Person::reject(const Rejection& rejection) {
   clients_.send(to_, rejection);
   may_send_old_ = false;  // what matters is the step 1 with which it comes back
-  exit(rejection.code == server::kCloseTryAgainLater);
+  exit(rejection.code == kCloseTryAgainLater);
 }
 
 void Person::leave(bool may_return) {
@@ -151,7 +151,7 @@ void Person::disown_uploads() {
 
 // ---- sync steps and edits -------------------------------------------------------------------------------------------
 
-void Person::take(server::SyncRequest&& request) {
+void Person::take(SyncRequest&& request) {
   const bool is_repeated = std::exchange(has_requested_, true) && is_hocuspocus();
   // Of several without an answer between them, any one may have set the client's counter, and tell what it has now.
   const auto vector = std::make_shared<const yjs::StateVector>(std::move(request.vector));
@@ -206,7 +206,7 @@ bool Person::completes(const yjs::Outline& step2) const {
   });
 }
 
-void Person::take(const server::EditRequest& edit) {
+void Person::take(const EditRequest& edit) {
   const yjs::Outline& outline = edit.update->outline;
   Receipts::Pending pending;
   if (!edit.is_step2 && count_edit(outline)) pending.answers = 1;
@@ -216,7 +216,7 @@ void Person::take(const server::EditRequest& edit) {
   // A step 2 leaves out what the node has, which may be edits of this client.
   const bool has_more = edit.is_step2 && !is_request() && (!is_blank() || receipts_.owed() > 1);
   if (has_more || overlaps(outline, document_->content().summary())) pending.barrier = document_->safety().barrier();
-  if (to_.client.dialect == server::Dialect::y_websocket) {
+  if (to_.client.dialect == Dialect::y_websocket) {
     pending.echo = edit.is_step2 ? echo_of_step2(outline) : Echo(edit.update);
     if (!edit.is_step2) download_.on_own_edit(outline);
   }
@@ -231,7 +231,7 @@ void Person::take(const server::EditRequest& edit) {
 }
 
 /// Sets the ticket, unless the update has no news. False: the person has been rejected.
-bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending) {
+bool Person::upload(const EditRequest& edit, Receipts::Pending& pending) {
   const yjs::Summary& stored = document_->content().summary();
   const yjs::Outline lacking = stored.lacking(edit.update->outline);
   if (lacking.empty()) return true;
@@ -252,7 +252,7 @@ bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending)
     const auto ticket = uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece});
     if (!ticket) {
       ++context_.dropped.not_stored;
-      reject({server::kCloseTryAgainLater, "long messages of your address take too much memory"});
+      reject({kCloseTryAgainLater, "long messages of your address take too much memory"});
       return false;
     }
     receipts_.expect(pending.ticket = *ticket);
@@ -280,13 +280,13 @@ Echo Person::echo_of_step2(const yjs::Outline& update) const {
   return Echo(confirmed);
 }
 
-void Person::take(const server::DroppedEdit& edit) {
+void Person::take(const DroppedEdit& edit) {
   const auto* const outline = std::get_if<yjs::Outline>(&edit.update);
   if (!edit.is_step2 && count_edit(outline == nullptr ? yjs::Outline() : *outline)) receipts_.withhold_one();
   if (state_ == State::outside) return;
   if (outline == nullptr) {
-    const auto& rejection = std::get<server::Rejection>(edit.update);
-    ++(rejection.code == server::kCloseTooLarge ? context_.dropped.too_large : context_.dropped.invalid);
+    const auto& rejection = std::get<Rejection>(edit.update);
+    ++(rejection.code == kCloseTooLarge ? context_.dropped.too_large : context_.dropped.invalid);
     return reject(rejection);
   }
   if (state_ == State::in_step) state_ = State::confirming;
@@ -328,16 +328,16 @@ void Person::take(const Uploads::Outcome& outcome) {
 
 // ---- presence -------------------------------------------------------------------------------------------------------
 
-void Person::take(const server::AwarenessChange& change) {
+void Person::take(const AwarenessChange& change) {
   if (!is_present_) return seat_.overhear(change.entries, document_ == nullptr ? nullptr : &document_->presence());
   if (!document_->presence().take(seat_, change)) document_->wake_later();
 }
 
-void Person::take(const server::AwarenessRequest& /*request*/) {
+void Person::take(const AwarenessRequest& /*request*/) {
   if (state_ != State::outside) document_->presence().repeat(seat_);
 }
 
-void Person::take(const server::StatelessMessage& message) {
+void Person::take(const StatelessMessage& message) {
   const bool is_allowed = is_present_ && document_->rule().stateless;
   if (is_allowed && message.text) return document_->presence().broadcast(*message.text);
   ++context_.dropped.stateless;

@@ -29,12 +29,12 @@
 #include "documents/document_clients.h"
 #include "documents/document_context.h"
 #include "documents/document_presence.h"
+#include "documents/document_requests.h"
 #include "documents/download.h"
 #include "documents/open_documents.h"
 #include "documents/receipts.h"
 #include "documents/unstored_edits.h"
 #include "documents/uploads.h"
-#include "server/document_requests.h"
 
 namespace inkmesh::node {
 
@@ -55,7 +55,7 @@ class Person final : public Participant {
     Uploads& uploads;
   };
 
-  /// Begins outside. `name`: see server::OfDocument.
+  /// Begins outside. `name`: see OfDocument.
   Person(const Parts& parts, DocumentClient& client, std::string name, PersonId id);
   /// leave() comes first, unless the documents end, too.
   ~Person() = default;
@@ -78,18 +78,18 @@ class Person final : public Participant {
 
   // ---- from the server ----------------------------------------------------------------------------------------------
 
-  void take(const server::Admit& admit);
-  void take(const server::Deny& deny) {
+  void take(const Admit& admit);
+  void take(const Deny& deny) {
     reject(deny.rejection);
   }
-  void take(const server::TokenExpired& expired);
-  void take(const server::CloseDocument& close);
-  void take(server::SyncRequest&& request);
-  void take(const server::EditRequest& edit);
-  void take(const server::DroppedEdit& edit);
-  void take(const server::AwarenessChange& change);
-  void take(const server::AwarenessRequest& request);
-  void take(const server::StatelessMessage& message);
+  void take(const TokenExpired& expired);
+  void take(const CloseDocument& close);
+  void take(SyncRequest&& request);
+  void take(const EditRequest& edit);
+  void take(const DroppedEdit& edit);
+  void take(const AwarenessChange& change);
+  void take(const AwarenessRequest& request);
+  void take(const StatelessMessage& message);
   /// The last call. `may_return`: its connection was lost.
   void leave(bool may_return);
 
@@ -98,7 +98,7 @@ class Person final : public Participant {
   void take(const Uploads::Outcome& outcome);
   bool takes_update(std::size_t bytes, bool is_own) override;
   void wake() override;
-  void reject(const server::Rejection& rejection) override;
+  void reject(const Rejection& rejection) override;
   /// It is the person's turn, see DocumentClients::next().
   void serve();
   /// Sends a message without content, so that the client keeps its connection.
@@ -106,10 +106,10 @@ class Person final : public Participant {
 
  private:
   bool is_hocuspocus() const {
-    return to_.client.dialect == server::Dialect::hocuspocus;
+    return to_.client.dialect == Dialect::hocuspocus;
   }
   bool is_request() const {
-    return to_.client.dialect == server::Dialect::request;
+    return to_.client.dialect == Dialect::request;
   }
 
   void exchange();
@@ -120,7 +120,7 @@ class Person final : public Participant {
   bool completes(const yjs::Outline& step2) const;
   void on_step2(const yjs::Outline& update);
   Echo echo_of_step2(const yjs::Outline& update) const;
-  bool upload(const server::EditRequest& edit, Receipts::Pending& pending);
+  bool upload(const EditRequest& edit, Receipts::Pending& pending);
   void greet();
   void update_presence();
   void meet_others();

@@ -17,7 +17,7 @@ Echo::Echo(const yjs::Outline& outline) {
   clocks_.add(outline);
 }
 
-Echo::Echo(const server::CheckedUpdatePtr& update) {
+Echo::Echo(const CheckedUpdatePtr& update) {
   if (update->bytes.size() <= kEchoedBytesMax && update->outline.is_regular) {
     single_ = update;
   } else {
@@ -31,7 +31,7 @@ void Echo::add(Echo&& other) {
     *this = std::move(other);
     return;
   }
-  for (const server::CheckedUpdatePtr& single : {std::exchange(single_, nullptr), other.single_}) {
+  for (const CheckedUpdatePtr& single : {std::exchange(single_, nullptr), other.single_}) {
     if (single != nullptr) clocks_.add(single->outline);
   }
   clocks_.add(other.clocks_.outline());

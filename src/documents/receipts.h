@@ -25,7 +25,7 @@ class Echo {
   Echo() = default;
   /// The client must have all of these clocks.
   explicit Echo(const yjs::Outline& outline);
-  explicit Echo(const server::CheckedUpdatePtr& update);
+  explicit Echo(const CheckedUpdatePtr& update);
 
   void add(Echo&& other);
   bool empty() const {
@@ -37,7 +37,7 @@ class Echo {
   }
 
  private:
-  server::CheckedUpdatePtr single_;
+  CheckedUpdatePtr single_;
   yjs::Summary clocks_;
 };
 

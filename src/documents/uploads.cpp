@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "server/close_codes.h"
+#include "base/close_codes.h"
+#include "model/publish_rate.h"
 #include "yjs/combine.h"
 #include "yjs/stroke_data.h"
 
@@ -77,8 +78,7 @@ void Uploads::advance() {
 
 void Uploads::pump(ConnId conn) {
   Queue& queue = queues_.at(conn);
-  const std::uint32_t per_s = context_.settings.limits.publish_per_s;
-  const Rate rate{per_s, server::kPublishBurstS * per_s};
+  const Rate rate = publish_rate_of(context_.settings.limits.publish_per_s);
   while (!queue.waiting.empty() && queue.invisible < kInvisibleMax && queue.invisible_bytes < kInvisibleBytesMax) {
     const MonotonicMs allowed_ms =
         std::max(queue.retry_ms, context_.now_ms + (hurries_ ? 0 : queue.rate.wait_ms(rate, context_.now_ms)));
@@ -195,7 +195,7 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const char* const remedy =
       error.code == ErrorCode::storage_full ? ": see storage.map_size and the free space on its disk" : "";
   const Outcome failed{batch->first.author->person, batch->ticket,
-                       server::Rejection{server::kCloseTryAgainLater, error.message + remedy}};
+                       Rejection{kCloseTryAgainLater, error.message + remedy}};
   // It is stored here, but the core does not wait for its copies any more.
   if (batch->updates.empty()) {
     published_.erase(found);

@@ -16,12 +16,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/token_bucket.h"
 #include "documents/deadlines.h"
 #include "documents/document_clients.h"
 #include "documents/document_context.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/stroke.h"
-#include "server/limits.h"
 
 namespace inkmesh::node {
 
@@ -66,7 +66,7 @@ class Uploads {
   struct Outcome {
     PersonId author = 0;
     Ticket ticket = 0;
-    std::optional<server::Rejection> failure = {};  ///< nothing: the edits are on `ack` disks
+    std::optional<Rejection> failure = {};  ///< nothing: the edits are on `ack` disks
   };
   /// These take any answer for a document's connection. Nothing: no ticket has come to an end.
   std::optional<Outcome> on_ack(const SendAck& ack);

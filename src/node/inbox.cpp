@@ -31,7 +31,7 @@ server::ServerSink Inbox::sink(Woken woken) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();
     return try_put(request.take(), bytes, woken);
   };
-  sink.document = [this, woken](server::Allowed<server::DocumentRequest>&& request) {
+  sink.document = [this, woken](server::Allowed<DocumentRequest>&& request) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();
     return try_put(request.take(), bytes, woken);
   };

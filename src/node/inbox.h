@@ -30,7 +30,7 @@ struct NewSettings {
   std::shared_ptr<const access::NodeKey> key;  ///< null: it stays, or links are not encrypted
 };
 
-using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::DocumentRequest, DocumentResult,
+using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, DocumentRequest, DocumentResult,
                           surveys::LookupDone, NewSettings, ReloadState, StopLoop>;
 
 class Inbox {

@@ -56,6 +56,17 @@ constexpr MonotonicMs kCheckWebhooksMs = 1'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
 constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
 
+std::vector<server::Outgoing> outgoing_of(std::vector<DocumentOutput::Frames>&& frames) {
+  std::vector<server::Outgoing> all(frames.size());
+  for (std::size_t i = 0; i < frames.size(); ++i) {
+    all[i].to = std::move(frames[i].to);
+    all[i].credit_bytes = frames[i].bytes->size();
+    all[i].frames = std::move(frames[i].bytes);
+    all[i].kind = ConnKind::binary;
+  }
+  return all;
+}
+
 DocumentSizes document_sizes() {
   DocumentSizes sizes;
   sizes.linger_ms /= timer_scale();
@@ -338,7 +349,7 @@ void Loop::send_documents() {
   // Credit has no effects. If a subscriber goes on, the core's next_wakeup() is now.
   for (const SendCredit& credit : output.credits)
     step(credit);
-  if (!output.frames.empty()) send_to_clients(std::move(output.frames));
+  if (!output.frames.empty()) send_to_clients(outgoing_of(std::move(output.frames)));
   for (DocumentOutput::Close& close : output.closes)
     parts_.server.close(close.conn, close.code, std::move(close.reason));
   for (const DocumentOutput::Pause& pause : output.pauses)
@@ -371,7 +382,7 @@ void Loop::handle(Mail&& mail) {
     step(std::move(*event));
   } else if (const auto* written = std::get_if<std::vector<SendCredit>>(&mail)) {
     handle_written(*written);
-  } else if (auto* of_document = std::get_if<server::DocumentRequest>(&mail)) {
+  } else if (auto* of_document = std::get_if<DocumentRequest>(&mail)) {
     documents_.take(std::move(*of_document), now_.monotonic_ms);
     step_documents();
   } else if (const auto* result = std::get_if<DocumentResult>(&mail)) {
@@ -600,7 +611,7 @@ void Loop::tell_documents(DocumentNews&& news) {
 }
 
 void Loop::close_client(ConnId conn, const std::string& reason) {
-  parts_.server.close(conn, server::kCloseServiceRestart, reason);
+  parts_.server.close(conn, kCloseServiceRestart, reason);
 }
 
 void Loop::take_clients(const TakeClients& take) {

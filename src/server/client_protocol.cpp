@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/random_seed.h"
+#include "model/publish_rate.h"
 
 namespace inkmesh::server {
 namespace {
@@ -50,8 +51,7 @@ void ClientProtocol::apply(const ServerPolicy& policy) {
 
 Rate ClientProtocol::publish_rate(const ClientState& client) const {
   const std::uint32_t as_back_end = client.back_ends == 0 ? 0 : limits_.back_end_publish_per_s / client.back_ends;
-  const std::uint32_t per_s = std::max(limits_.publish_per_s, as_back_end);
-  return {per_s, kPublishBurstS * per_s};
+  return publish_rate_of(std::max(limits_.publish_per_s, as_back_end));
 }
 
 // ---- names and tokens -----------------------------------------------------------------------------------------------

@@ -17,7 +17,7 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/types.h"
 #include "server/client_requests.h"
-#include "server/document_requests.h"
+#include "server/document_needs.h"
 #include "server/frame_walk.h"
 #include "server/limits.h"
 #include "server/server.h"

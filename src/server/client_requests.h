@@ -1,6 +1,6 @@
 // The needs of requests of clients: a right on the channel, room in a rate, memory while they wait for the node, and
 // contents that the core can take. Only requests that were checked become an Allowed, and the core gets no others. Those for
-// documents have their needs in document_requests.h, and files and documents over HTTP in node/http/http_routes.h.
+// documents have their needs in document_needs.h, and files and documents over HTTP in node/http/http_routes.h.
 #pragma once
 
 #include <cstddef>

@@ -21,8 +21,8 @@
 
 #include <asio/ip/tcp.hpp>
 
+#include "base/byte_shares.h"
 #include "base/fair_queue.h"
-#include "server/byte_shares.h"
 #include "server/client_protocol.h"
 #include "server/frame_walk.h"
 #include "server/http.h"

@@ -13,9 +13,6 @@ namespace inkmesh::server {
 constexpr Rate kErrorRate{10, 100};  ///< messages in error
 constexpr Rate kPingRate{20, 100};   ///< pings; WebSocket frames and messages are counted apart
 
-/// A client that was idle may publish as much at once as in so many seconds: a person moves a thousand shapes.
-constexpr std::uint32_t kPublishBurstS = 10;
-
 // Times that a client is asked to wait before it retries, in ms.
 constexpr std::uint32_t kBusyRetryMs = 500;  ///< the node is too busy
 constexpr std::uint32_t kRateRetryMsMin = 50;

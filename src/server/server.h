@@ -12,13 +12,13 @@
 #include <vector>
 
 #include "access/token.h"
+#include "base/close_codes.h"
 #include "base/mutex.h"
 #include "inkmesh/config.h"
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
 #include "server/client_requests.h"
-#include "server/close_codes.h"
-#include "server/document_requests.h"
+#include "server/document_needs.h"
 #include "server/outgoing.h"
 #include "server/server_stats.h"
 

@@ -19,8 +19,8 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 
+#include "base/byte_shares.h"
 #include "model/split_map.h"
-#include "server/byte_shares.h"
 #include "server/client_protocol.h"
 #include "server/compression.h"
 #include "server/connection.h"

@@ -9,8 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/json_scanner.h"
 #include "wire/client_codec.h"
-#include "wire/json_scanner.h"
 #include "wire/readable.h"
 #include "wire/unsupported_parts.h"
 
@@ -63,8 +63,8 @@ bool looks_like_number(const JsonSlice& value) {
 /// The field with this key; `field_count`: unknown.
 Field field_of_key(std::string_view quoted) {
   const Field field = field_of(quoted.substr(1, quoted.size() - 2));
-  if (field != field_count || plain(quoted)) return field;
-  const auto name = unescape(quoted);
+  if (field != field_count || json_plain(quoted)) return field;
+  const auto name = json_unescape(quoted);
   return name ? field_of(*name) : field_count;
 }
 
@@ -80,8 +80,8 @@ std::optional<std::uint64_t> whole_number(const JsonSlice& slice) {
 
 std::optional<std::string> text_of(const JsonSlice& slice) {
   if (slice.kind != JsonKind::string) return std::nullopt;
-  if (const auto text = plain(slice.text)) return std::string(*text);
-  return unescape(slice.text);
+  if (const auto text = json_plain(slice.text)) return std::string(*text);
+  return json_unescape(slice.text);
 }
 
 std::string json_fault(const JsonScanner& scanner) {
@@ -204,7 +204,7 @@ class Reader {
     scanner.begin_object();
     std::string_view key;
     for (JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-      const std::string field = unescape(key).value_or(std::string());
+      const std::string field = json_unescape(key).value_or(std::string());
       if (!field_misleads(CallKind::deletion_message, field, value)) continue;
       constexpr std::size_t shown_bytes_max = 24;
       const std::string shown = field.substr(0, std::min(field.find('['), shown_bytes_max));

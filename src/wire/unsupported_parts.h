@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 
 namespace inkmesh::wire {
 

@@ -1,2 +1,2 @@
 inkmesh_library(inkmesh_yjs)
-target_link_libraries(inkmesh_yjs PRIVATE inkmesh_access inkmesh_wire)
+target_link_libraries(inkmesh_yjs PRIVATE inkmesh_access inkmesh_base)

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 #include "yjs/lib0.h"
 #include "yjs/update.h"
 
@@ -26,11 +26,11 @@ constexpr unsigned kAnswersMax = 4;
 
 /// The state of an entry: an object, or empty for `null`. Nothing for all else.
 std::optional<std::string_view> read_state(std::string_view json) {
-  wire::JsonScanner scanner(json, kDepthMax);
-  wire::JsonSlice state;
+  JsonScanner scanner(json, kDepthMax);
+  JsonSlice state;
   if (!scanner.value(state) || !scanner.end()) return std::nullopt;
-  if (state.kind == wire::JsonKind::null) return std::string_view();
-  if (state.kind != wire::JsonKind::object) return std::nullopt;
+  if (state.kind == JsonKind::null) return std::string_view();
+  if (state.kind != JsonKind::object) return std::nullopt;
   return state.text;
 }
 
@@ -38,7 +38,7 @@ std::string_view json_of(const AwarenessEntry& entry) {
   return entry.state.empty() ? kNull : entry.state;
 }
 
-bool read_safe_integer(const wire::JsonSlice& value, std::uint64_t& number) {
+bool read_safe_integer(const JsonSlice& value, std::uint64_t& number) {
   const char* const end = value.text.data() + value.text.size();
   const auto [at, error] = std::from_chars(value.text.data(), end, number);
   return error == std::errc() && at == end && number <= kNumberMax;
@@ -107,10 +107,10 @@ std::string signal_data(const AwarenessEntry& entry) {
 }
 
 std::optional<AwarenessEntry> from_signal(std::string_view data) {
-  wire::JsonScanner scanner(data, kDepthMax);
-  wire::JsonSlice client;
-  wire::JsonSlice clock;
-  wire::JsonSlice state;
+  JsonScanner scanner(data, kDepthMax);
+  JsonSlice client;
+  JsonSlice clock;
+  JsonSlice state;
   AwarenessEntry entry;
   const bool has_all = scanner.begin_array() && scanner.next_element() && scanner.value(client) &&
                        scanner.next_element() && scanner.value(clock) && scanner.next_element() &&

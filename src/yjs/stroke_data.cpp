@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "access/encoding.h"
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 
 namespace inkmesh::yjs {
 namespace {
@@ -22,26 +22,26 @@ struct Part {
   std::string bytes;
 };
 
-std::optional<std::string> decode(const wire::JsonSlice& text) {
-  if (text.kind != wire::JsonKind::string) return std::nullopt;
-  const auto base64 = wire::plain(text.text);
+std::optional<std::string> decode(const JsonSlice& text) {
+  if (text.kind != JsonKind::string) return std::nullopt;
+  const auto base64 = json_plain(text.text);
   std::string bytes;
   if (!base64 || !access::append_decoded(bytes, *base64)) return std::nullopt;
   return bytes;
 }
 
-bool read_number(const wire::JsonSlice& value, std::uint64_t& number) {
+bool read_number(const JsonSlice& value, std::uint64_t& number) {
   const char* const end = value.text.data() + value.text.size();
   const auto [at, error] = std::from_chars(value.text.data(), end, number);
   return error == std::errc() && at == end;
 }
 
-bool read_member(std::string_view key, const wire::JsonSlice& value, Part& part) {
+bool read_member(std::string_view key, const JsonSlice& value, Part& part) {
   if (key == R"("i")") return read_number(value, part.index);
   if (key == R"("n")") return read_number(value, part.count);
   if (key == R"("u")") {
-    part.name = wire::plain(value.text).value_or("");
-    return value.kind == wire::JsonKind::string;
+    part.name = json_plain(value.text).value_or("");
+    return value.kind == JsonKind::string;
   }
   if (key != R"("b")") return true;  // later releases may add members
   auto bytes = decode(value);
@@ -50,10 +50,10 @@ bool read_member(std::string_view key, const wire::JsonSlice& value, Part& part)
 }
 
 std::optional<Part> read_part(std::string_view data) {
-  wire::JsonScanner scanner(data, 1);
+  JsonScanner scanner(data, 1);
   Part part;
   std::string_view key;
-  wire::JsonSlice value;
+  JsonSlice value;
   if (!scanner.begin_object()) return std::nullopt;
   while (scanner.next_member(key)) {
     if (!scanner.value(value) || !read_member(key, value, part)) return std::nullopt;
@@ -97,8 +97,8 @@ bool is_part_named(std::string_view data, std::string_view prefix) {
 
 UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string_view origin, std::uint64_t stroke,
                                               std::uint64_t now_ms) {
-  wire::JsonScanner scanner(data, 1);
-  wire::JsonSlice value;
+  JsonScanner scanner(data, 1);
+  JsonSlice value;
   if (!data.empty() && data.front() == '"') {
     auto update = scanner.value(value) && scanner.end() ? decode(value) : std::nullopt;
     if (!update) return {};

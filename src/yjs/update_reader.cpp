@@ -16,14 +16,14 @@
 //     9 document             its id, options                         1
 #include "yjs/update_reader.h"
 
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 
 namespace inkmesh::yjs {
 namespace {
 
 void check_json(Lib0Reader& in, std::string_view text) {
-  wire::JsonScanner scanner(text, kDepthMax);
-  wire::JsonSlice value;
+  JsonScanner scanner(text, kDepthMax);
+  JsonSlice value;
   if (scanner.value(value) && scanner.end()) return;
   in.fail(scanner.too_deep() ? kTooDeep : "a value that is not JSON", scanner.too_deep());
 }

@@ -1,1 +1,1 @@
-inkmesh_test(test_documents LABELS documents LINKS inkmesh_documents inkmesh_wire)
+inkmesh_test(test_documents LABELS documents LINKS inkmesh_documents)

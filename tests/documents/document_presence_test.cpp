@@ -74,7 +74,7 @@ class ClaimsTest : public DocumentsTest, public ::testing::WithParamInterface<st
   }
   void close(Provider& provider) {
     provider.reads = false;
-    ask(provider.node, of<server::CloseDocument>(provider.conn, kName));
+    ask(provider.node, of<CloseDocument>(provider.conn, kName));
   }
 
   /// Ann connects, and `send_queue` sends what her socket has kept of earlier providers. Only her own entry may remain.
@@ -286,7 +286,7 @@ TEST_P(ClaimsTest, AnEmptyAnswerFromTheQueueDoesNotHideAnOwner) {
 // Seeds 5583 and 6843 have the signs of both this test and the next one.
 TEST_P(ClaimsTest, ABlankProviderThatHasReplacedAnotherSeesThoseItHasHeardOf) {
   Provider& bob = connect_after_hearing_of(arrive(one_, kAnn, kAnnsId));
-  ask(bob.node, server::CloseDocument{of<server::OfDocument>(kBob, kName), false});
+  ask(bob.node, CloseDocument{of<OfDocument>(kBob, kName), false});
   open(bob.node, kBob, kName);
   reply(bob.node, kBob, kNothing, kName);
   rest();
@@ -329,7 +329,7 @@ TEST_P(ClaimsTest, AStateIsSeenAlthoughAnotherNodeHasUsedItsClock) {
 // Seed 8349.
 TEST_P(ClaimsTest, ASuccessorOwnsTheEntryThatItSentBeforeItsLateToken) {
   Provider& ann = arrive(one_, kAnn, 6);
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   ann.id = kAnnsId;
   ann.entries = {{kAnnsId, {kAnnsId, 1, cursor_at(1)}}};
   open(one_, kAnn, kName);
@@ -390,7 +390,7 @@ TEST_P(ClaimsTest, AnOwnerThatMovesBeforeItsSyncAnswerOutlastsAReplacedProvider)
 // Seed 3013.
 TEST_P(ClaimsTest, ASlowSuccessorLearnsThatTheEntryOfItsPredecessorHasEnded) {
   Provider& ann = arrive(second_node(), kAnn, kReplacedId);
-  ask(ann.node, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(ann.node, CloseDocument{of<OfDocument>(kAnn, kName), false});
   ann.id = kAnnsId;  // it has the old entry from a renewal that was on its way
   open(ann.node, kAnn, kName);
   sync(ann.node, kAnn, {}, kName);

@@ -33,7 +33,7 @@ class DocumentRules : public DocumentsTest {
     return got<yjs::SyncStep2>(two_, kBob).at(0);
   }
   void say(const std::string& text) {
-    ask(one_, server::StatelessMessage{of<server::OfDocument>(kAnn, kName), text});
+    ask(one_, StatelessMessage{of<OfDocument>(kAnn, kName), text});
   }
 };
 

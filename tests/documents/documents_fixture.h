@@ -14,9 +14,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/close_codes.h"
 #include "base/websocket_frame.h"
 #include "documents/documents.h"
-#include "server/close_codes.h"
 #include "yjs/messages.h"
 #include "yjs/summary.h"
 
@@ -77,8 +77,8 @@ class DocumentsTest : public ::testing::Test {
   };
 
   /// `name`: for a Hocuspocus client.
-  static server::Admit admit(ConnId conn, const std::string& name = {}, bool may_write = true) {
-    auto request = newcomer<server::Admit>(conn, name);
+  static Admit admit(ConnId conn, const std::string& name = {}, bool may_write = true) {
+    auto request = newcomer<Admit>(conn, name);
     request.room = "plan";
     request.may_write = may_write;
     return request;
@@ -86,7 +86,7 @@ class DocumentsTest : public ::testing::Test {
   template <typename Request>
   static Request newcomer(ConnId conn, const std::string& name) {
     auto request = of<Request>(conn, name);
-    request.dialect = name.empty() ? server::Dialect::y_websocket : server::Dialect::hocuspocus;
+    request.dialect = name.empty() ? Dialect::y_websocket : Dialect::hocuspocus;
     request.client = "c" + std::to_string(conn);
     return request;
   }
@@ -107,26 +107,26 @@ class DocumentsTest : public ::testing::Test {
     return request;
   }
   void sync(Node& node, ConnId conn, yjs::StateVector vector = {}, const std::string& name = {}) {
-    auto request = of<server::SyncRequest>(conn, name);
+    auto request = of<SyncRequest>(conn, name);
     request.vector = std::move(vector);
     ask(node, std::move(request));
   }
-  static server::CheckedUpdatePtr checked(const std::string& update) {
-    return std::get<server::CheckedUpdatePtr>(server::CheckedUpdate::check(update));
+  static CheckedUpdatePtr checked(const std::string& update) {
+    return std::get<CheckedUpdatePtr>(CheckedUpdate::check(update));
   }
   void edit(Node& node, ConnId conn, const std::string& update, const std::string& name = {}) {
-    ask(node, server::EditRequest{of<server::OfDocument>(conn, name), checked(update), false});
+    ask(node, EditRequest{of<OfDocument>(conn, name), checked(update), false});
   }
   /// The client's sync step 2.
   void reply(Node& node, ConnId conn, const std::string& update, const std::string& name = {}) {
-    ask(node, server::EditRequest{of<server::OfDocument>(conn, name), checked(update), true});
+    ask(node, EditRequest{of<OfDocument>(conn, name), checked(update), true});
   }
   /// An update of a client that may not write.
   void drop(Node& node, ConnId conn, const std::string& update, bool is_step2, const std::string& name = {}) {
-    ask(node, server::DroppedEdit{of<server::OfDocument>(conn, name), checked(update)->outline, is_step2});
+    ask(node, DroppedEdit{of<OfDocument>(conn, name), checked(update)->outline, is_step2});
   }
   void show(Node& node, ConnId conn, yjs::AwarenessEntries entries, const std::string& name = {}) {
-    ask(node, server::AwarenessChange{of<server::OfDocument>(conn, name), std::move(entries)});
+    ask(node, AwarenessChange{of<OfDocument>(conn, name), std::move(entries)});
   }
   void apply(const DocumentSettings& settings) {
     for (Node* const node : {&one_, &two_})
@@ -269,11 +269,10 @@ class DocumentsTest : public ::testing::Test {
     node.documents.advance(now_ms_, away_);
     DocumentOutput output = node.documents.take_output();
     node.also(output);
-    for (const server::Outgoing& outgoing : output.frames) {
-      for (const ConnId conn : *outgoing.to) {
-        EXPECT_EQ(outgoing.kind, ConnKind::binary);
-        node.frames[conn] += *outgoing.frames;
-        node.unsent[conn] += outgoing.credit_bytes;
+    for (const DocumentOutput::Frames& frames : output.frames) {
+      for (const ConnId conn : *frames.to) {
+        node.frames[conn] += *frames.bytes;
+        node.unsent[conn] += frames.bytes->size();
       }
     }
     for (const DocumentOutput::Close& close : output.closes)

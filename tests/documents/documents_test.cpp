@@ -149,7 +149,7 @@ TEST_F(DocumentsTest, ACursorDoesNotProlongTheWait) {
   sync(one_, kAnn);
   pass(14'900);
   now_ms_ += 200;
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   change.entries = {{1, 1, "{}"}};
   ask(one_, std::move(change));
   pass(1'000);
@@ -161,7 +161,7 @@ TEST_F(DocumentsTest, ACursorThatKeepsMovingDoesNotProlongTheWait) {
   one_.complete = false;
   open(one_, kAnn);
   sync(one_, kAnn);
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   for (std::uint64_t clock = 1; clock <= 160; ++clock) {
     change.entries = {{1, clock, "{}"}};
     ask(one_, change);
@@ -202,7 +202,7 @@ TEST_F(DocumentsTest, CursorsReachOthersAndNewcomersAndVanish) {
   join(one_, kAnn);
   join(one_, kBob);
   join(two_, kCem);
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   const yjs::AwarenessEntry entry{7, 1, R"({"name":"Ann"})"};
   change.entries = {entry};
   ask(one_, change);
@@ -225,7 +225,7 @@ TEST_F(DocumentsTest, CursorsReachOthersAndNewcomersAndVanish) {
 
 TEST_F(DocumentsTest, ANodeThatOpensADocumentAsksForCursors) {
   join(one_, kAnn);
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   change.entries = {{7, 1, "{}"}};
   ask(one_, change);
   open(two_, kBob);
@@ -250,18 +250,18 @@ TEST_P(LoadingNodeTest, ItsCursorsReachANodeThatHasOpenedTheDocumentMeanwhile) {
 TEST_F(DocumentsTest, APersonWhoClosesTheDocumentIsGoneAtOnce) {
   join(one_, kAnn);
   join(two_, kBob);
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   change.entries = {{7, 1, "{}"}};
   ask(one_, change);
   cursors(two_, kBob);
-  ask(one_, of<server::CloseDocument>(kAnn));
+  ask(one_, of<CloseDocument>(kAnn));
   EXPECT_THAT(cursors(two_, kBob), SizeIs(1));
 }
 
 TEST_F(DocumentsTest, WithANodeTheCursorsOfItsPeopleVanish) {
   join(one_, kAnn);
   join(two_, kBob);
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   change.entries = {{7, 1, "{}"}};
   ask(one_, change);
   cursors(two_, kBob);
@@ -283,7 +283,7 @@ TEST_F(DocumentsTest, ADeletedDocumentEndsItsConnectionsForGood) {
   join(one_, kAnn);
   one_.documents.take(SendDeleted{one_.subscriber, std::nullopt, channel_}, now_ms_);
   settle();
-  EXPECT_EQ(one_.closed[kAnn], server::kCloseGone);
+  EXPECT_EQ(one_.closed[kAnn], kCloseGone);
   edit(one_, kAnn, letter(1, 0, 'a'));
   EXPECT_THAT(strokes_, IsEmpty());
 }
@@ -477,7 +477,7 @@ TEST_F(DocumentsTest, APersonWhoDoesNotReadGetsTheLatestCursorsLater) {
   join(one_, kBob);
   one_.documents.set_memory(0, UINT64_MAX);  // the smallest window
   one_.reads = false;
-  auto change = of<server::AwarenessChange>(kAnn);
+  auto change = of<AwarenessChange>(kAnn);
   for (std::uint64_t clock = 1; clock <= 100; ++clock) {
     change.entries = {{7, clock, R"({"name":")" + std::string(1'000, 'x') + R"("})"}};
     ask(one_, change);
@@ -504,7 +504,7 @@ TEST_F(DocumentsTest, WhatSomebodyAsksWithoutReadingHasALimit) {
       sync(one_, person(conn), vector);
   }
   EXPECT_THAT(one_.closed, SizeIs(7)) << "three questions of 5 MB are half of the memory for long messages";
-  EXPECT_EQ(one_.closed.begin()->second, server::kCloseTryAgainLater);
+  EXPECT_EQ(one_.closed.begin()->second, kCloseTryAgainLater);
 }
 
 TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
@@ -513,7 +513,7 @@ TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
   for (char clock = 0; clock < 120; clock = static_cast<char>(clock + 2))
     deletions += {clock, 1};
   edit(one_, kAnn, deletions);
-  server::Admit other = admit(kBob);
+  Admit other = admit(kBob);
   other.channel = "yjs:other";
   other.client = "bob";
   other.share = 7;
@@ -521,7 +521,7 @@ TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
   pass(1'000);
   one_.documents.set_memory(1 << 30, 7'000);
   settle();
-  EXPECT_THAT(one_.closed, ElementsAre(Pair(kAnn, server::kCloseTryAgainLater)));
+  EXPECT_THAT(one_.closed, ElementsAre(Pair(kAnn, kCloseTryAgainLater)));
 }
 
 }  // namespace

@@ -24,8 +24,8 @@ std::string deletion(yjs::YjsClient client, yjs::Clock letters) {
 class PersonTest : public DocumentsTest {
  protected:
   void deny() {
-    auto request = newcomer<server::Deny>(kAnn, kName);
-    request.rejection = {server::kCloseExpired, "the token has expired"};
+    auto request = newcomer<Deny>(kAnn, kName);
+    request.rejection = {kCloseExpired, "the token has expired"};
     ask(one_, request);
   }
   void ann_syncs(yjs::StateVector vector = {}) {
@@ -119,7 +119,7 @@ TEST_F(PersonTest, EditsFromTheOfflineQueueGetNoAnswersOfTheirOwn) {
 TEST_F(PersonTest, NothingIsSavedBeforeTheClientHasALargeDocument) {
   bob_writes(text(9, 2'000'000));
   open(one_, kAnn, kName);
-  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.take(of<SyncRequest>(kAnn, kName), now_ms_);
   reply(one_, kAnn, kNothing, kName);
   EXPECT_EQ(one_.messages[kAnn].back(), yjs::with_name(kName, yjs::encode(yjs::SyncStatus{true})));
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), SizeIs(1));
@@ -139,11 +139,10 @@ TEST_F(PersonTest, AForcedSyncCancelsTheAnswersThatAreOpen) {
 
 TEST_F(PersonTest, AProviderThatIsMountedAgainGetsTheEditOfTheOneBefore) {
   join(one_, kAnn, kName);
-  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
-                      now_ms_);
-  one_.documents.take(of<server::CloseDocument>(kAnn, kName), now_ms_);
+  one_.documents.take(EditRequest{of<OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false}, now_ms_);
+  one_.documents.take(of<CloseDocument>(kAnn, kName), now_ms_);
   one_.documents.take(admit(kAnn, kName), now_ms_);
-  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.take(of<SyncRequest>(kAnn, kName), now_ms_);
   one_.documents.advance(now_ms_, false);  // the new one is synced before the core has the edit
   settle();
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), SizeIs(1));
@@ -153,9 +152,8 @@ TEST_F(PersonTest, AProviderThatIsMountedAgainGetsTheEditOfTheOneBefore) {
 
 TEST_F(PersonTest, SoDoesOneThatReplacesAnotherWithoutAClose) {
   join(one_, kAnn, kName);
-  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
-                      now_ms_);
-  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.take(EditRequest{of<OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false}, now_ms_);
+  one_.documents.take(of<SyncRequest>(kAnn, kName), now_ms_);
   one_.documents.advance(now_ms_, false);
   settle();
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), SizeIs(1));
@@ -166,7 +164,7 @@ TEST_F(PersonTest, SoDoesOneThatReplacesAnotherWithoutAClose) {
 TEST_F(PersonTest, AnOldStep1NeitherHidesContentNorCountsQueuedEdits) {
   bob_writes(letter(2, 0, 'b'));
   one_.documents.take(admit(kAnn, kName), now_ms_);
-  one_.documents.take(server::SyncRequest{of<server::OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
+  one_.documents.take(SyncRequest{of<OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
   ann_syncs({{2, 1}});
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
   edit(one_, kAnn, letter(1, 0, 'a'), kName);
@@ -217,8 +215,8 @@ TEST_F(PersonTest, AnOldStep2OfAReaderSavesNothingEither) {
 TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
   bob_writes(letter(2, 0, 'b'));
   one_.documents.take(admit(kAnn, kName), now_ms_);
-  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  one_.documents.take(of<SyncRequest>(kAnn, kName), now_ms_);
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), SizeIs(1));
   EXPECT_EQ(one_.documents.stats().people, 0U);
   open(one_, kAnn, kName);
@@ -230,9 +228,9 @@ TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
 TEST_F(PersonTest, AProviderIsAlsoAskedIfItsRoomIsForgottenBeforeTheDocumentHasLoaded) {
   bob_writes(letter(2, 0, 'b'));
   one_.documents.take(admit(kAnn, kName), now_ms_);
-  one_.documents.take(server::SyncRequest{of<server::OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
-  one_.documents.take(server::CloseDocument{of<server::OfDocument>(kAnn, kName), false}, now_ms_);
-  ask(one_, of<server::CloseDocument>(kAnn, kName));
+  one_.documents.take(SyncRequest{of<OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
+  one_.documents.take(CloseDocument{of<OfDocument>(kAnn, kName), false}, now_ms_);
+  ask(one_, of<CloseDocument>(kAnn, kName));
   EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), ElementsAre(yjs::write_state_vector({{1, 1}})));
   EXPECT_EQ(one_.documents.stats().people, 0U);
 }
@@ -242,7 +240,7 @@ TEST_F(PersonTest, AProviderThatWasDetachedBeforeItsFirstStep1IsAskedAgain) {
   for (const ConnId conn : {kAnn, kBob}) {
     open(one_, conn, kName);
     if (conn == kAnn) {
-      ask(one_, server::CloseDocument{of<server::OfDocument>(conn, kName), false});
+      ask(one_, CloseDocument{of<OfDocument>(conn, kName), false});
       open(one_, conn, kName);
       edit(one_, conn, letter(1, 0, 'a'), kName);
     }
@@ -258,10 +256,9 @@ TEST_F(PersonTest, AProviderThatWasDetachedBeforeItsFirstStep1IsAskedAgain) {
 TEST_F(PersonTest, AfterACloseNothingIsKnownOfTheClientAndItsEditsAreThoseOfAnother) {
   bob_writes(letter(2, 0, 'b'));
   join(one_, kAnn, kName);
-  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
-                      now_ms_);
+  one_.documents.take(EditRequest{of<OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false}, now_ms_);
   std::vector<Event> delayed = one_.documents.take_events();
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   open(one_, kAnn, kName);
   reply(one_, kAnn, kNothing, kName);
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
@@ -275,11 +272,11 @@ TEST_F(PersonTest, EditsBehindTheOldStep2OfAReplacedProviderReachTheNewOne) {
   edit(two_, kBob, deletion(2, 1));
   open(one_, kAnn, kName);
   ann_syncs({{2, 5}});
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   one_.messages.clear();
   one_.documents.take(admit(kAnn, kName), now_ms_);
-  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
-  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(deletion(2, 1)), true}, now_ms_);
+  one_.documents.take(of<SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.take(EditRequest{of<OfDocument>(kAnn, kName), checked(deletion(2, 1)), true}, now_ms_);
   edit(two_, kBob, letter(2, 5, 'b'));
   EXPECT_EQ(summary_of(got<yjs::SyncStep2>(one_, kAnn, kName)).deleted().ranges().size(), 1U);
   one_.messages.clear();
@@ -291,7 +288,7 @@ TEST_F(PersonTest, ATokenBehindAnOldCloseKeepsTheCount) {
   open(one_, kAnn, kName);
   ann_syncs();
   edit(one_, kAnn, letter(1, 0, 'a'), kName);
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   open(one_, kAnn, kName);
   reply(one_, kAnn, letter(1, 0, 'a'), kName);
   EXPECT_THAT(saved(), ElementsAre(true, true));
@@ -301,7 +298,7 @@ TEST_F(PersonTest, ANewProviderGetsNoAnswersThatItsPredecessorWasOwed) {
   join(one_, kAnn, kName);
   ann_syncs();
   edit(one_, kAnn, letter(1, 0, 'a'), kName);
-  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, CloseDocument{of<OfDocument>(kAnn, kName), false});
   open(one_, kAnn, kName);
   edit(one_, kAnn, letter(2, 0, 'b'), kName);
   reply(one_, kAnn, letter(2, 0, 'b'), kName);
@@ -448,8 +445,7 @@ TEST_F(PersonTest, AReaderWithYWebsocketIsToldOnce) {
 
 TEST_F(PersonTest, AnInvalidEditIsReportedAndCounted) {
   join(one_, kAnn, kName);
-  ask(one_, server::DroppedEdit{of<server::OfDocument>(kAnn, kName),
-                                server::Rejection{server::kCloseBadRequest, "broken"}, false});
+  ask(one_, DroppedEdit{of<OfDocument>(kAnn, kName), Rejection{kCloseBadRequest, "broken"}, false});
   edit(one_, kAnn, letter(1, 1, 'b'), kName);
   EXPECT_EQ(denials(), 1U);
   EXPECT_THAT(strokes_, IsEmpty());
@@ -463,7 +459,7 @@ TEST_F(PersonTest, AnEditThatCanNeverFitIsRefusedFinally) {
   bob_writes(text(2, 220'000));
   EXPECT_THAT(two_.documents.stats().nearly_full, ElementsAre(kDrawing));
   edit(two_, kBob, text(3, 100'000));
-  EXPECT_EQ(two_.closed[kBob], server::kCloseTooLarge);
+  EXPECT_EQ(two_.closed[kBob], kCloseTooLarge);
   join(one_, kAnn, kName);
   edit(one_, kAnn, text(1, 100'000), kName);
   EXPECT_THAT(one_.messages[kAnn], ElementsAre(HasSubstr("limits.document (256KiB)")));
@@ -476,7 +472,7 @@ TEST_F(PersonTest, DeletingMakesRoomInAFullDocument) {
   bob_writes(text(2, 220'000));
   edit(two_, kBob, deletion(2, 200'000));
   edit(two_, kBob, text(3, 100'000));
-  EXPECT_EQ(two_.closed[kBob], server::kCloseTryAgainLater);
+  EXPECT_EQ(two_.closed[kBob], kCloseTryAgainLater);
   pass(3'000);
   EXPECT_THAT(two_.documents.stats().nearly_full, IsEmpty());
   join(one_, kAnn, kName);
@@ -493,7 +489,7 @@ TEST_F(PersonTest, APhotoCanBePastedAndDeletedAnyNumberOfTimes) {
       const ConnId conn = person(next++);
       join(two_, conn);
       edit(two_, conn, text(photo, 40'000));
-      ASSERT_NE(two_.closed[conn], server::kCloseTooLarge) << "photo " << int{photo};
+      ASSERT_NE(two_.closed[conn], kCloseTooLarge) << "photo " << int{photo};
       pass(2'000);
     }
     edit(two_, kBob, deletion(photo, 40'000));
@@ -546,7 +542,7 @@ TEST_F(PersonTest, AMergeThatMakesNoRoomEndsTheRetries) {
     codes.push_back(two_.closed[person(attempt)]);
     pass(5'000);
   }
-  EXPECT_THAT(codes, ElementsAre(server::kCloseTryAgainLater, server::kCloseTooLarge));
+  EXPECT_THAT(codes, ElementsAre(kCloseTryAgainLater, kCloseTooLarge));
 }
 
 // ---- echoes ---------------------------------------------------------------------------------------------------------

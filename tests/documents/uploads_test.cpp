@@ -23,7 +23,7 @@ class UploadsTest : public DocumentsTest {
   }
   /// Without a turn of the node.
   void send(const std::string& update) {
-    one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn), checked(update), false}, now_ms_);
+    one_.documents.take(EditRequest{of<OfDocument>(kAnn), checked(update), false}, now_ms_);
     sent_.push_back(update);
   }
   void limit_rate() {
@@ -118,7 +118,7 @@ TEST_F(UploadsTest, ACoreThatStaysBusySendsTheClientToAnotherNode) {
   pass(9'000);
   EXPECT_THAT(one_.closed, IsEmpty());
   pass(2'000);
-  EXPECT_EQ(one_.closed[kAnn], server::kCloseTryAgainLater);
+  EXPECT_EQ(one_.closed[kAnn], kCloseTryAgainLater);
   EXPECT_EQ(one_.documents.stats().dropped.not_stored, 1U);
 }
 
@@ -126,7 +126,7 @@ TEST_F(UploadsTest, AFullStoreDoesSoAtOnce) {
   one_.refuses = ErrorCode::storage_full;
   send(text(1, 100'000));
   settle();
-  EXPECT_EQ(one_.closed[kAnn], server::kCloseTryAgainLater);
+  EXPECT_EQ(one_.closed[kAnn], kCloseTryAgainLater);
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn), IsEmpty());
 }
 
@@ -136,7 +136,7 @@ TEST_F(UploadsTest, EditsForADeletedDocumentAreGivenUp) {
   one_.documents.take(SendDeleted{one_.subscriber, std::nullopt, channel_}, now_ms_);
   pass(30'000);
   EXPECT_THAT(strokes_, SizeIs(10)) << "those that were on their way";
-  EXPECT_EQ(one_.closed[kAnn], server::kCloseGone);
+  EXPECT_EQ(one_.closed[kAnn], kCloseGone);
 }
 
 TEST_F(UploadsTest, ALongDocumentIsSentInPieces) {

@@ -76,6 +76,8 @@ class EachRule(unittest.TestCase):
         self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "../parts.h"\n')
         self.refuses(rules.dependencies, 'src/store/lmdb/lmdb_env.h', '#include "core/cluster/turn.h"\n')
         self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "core/cluster/turn.h"\n')
+        self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "server/limits.h"\n')
+        self.refuses(rules.dependencies, 'src/access/token.cpp', '#include "wire/frames.h"\n')
         self.refuses(rules.dependencies, 'src/base/ring.h', '#include "model/gaps.h"\n')
         for line in ('#include <store/verifier.h>', '#include"store/verifier.h"', '#include<wire/mesh_codec.h>',
                      '#include <../src/store/verifier.h>', '#include <web/embedded_files.h>', '#include HEADER',

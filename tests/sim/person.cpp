@@ -98,11 +98,11 @@ void Person::opened(ConnId conn) {
   message_.clear();
   // The answer to the node's sync step 1 comes after this, and has all edits.
   unsaved_ = 1;
-  server::Admit admit;
-  admit.dialect = server::Dialect::hocuspocus;
+  Admit admit;
+  admit.dialect = Dialect::hocuspocus;
   admit.client = name_;
   ask(std::move(admit));
-  server::SyncRequest sync;
+  SyncRequest sync;
   sync.vector = summary_.state_vector();
   ask(std::move(sync));
 }
@@ -182,11 +182,11 @@ void Person::edit(const yjs::Update& update) {
 }
 
 void Person::send_edit(const std::string& update, bool is_step2) {
-  auto checked = server::CheckedUpdate::check(update);
+  auto checked = CheckedUpdate::check(update);
   if (const auto* refusal = std::get_if<yjs::Refusal>(&checked))
     return violation(std::string("sends ") + refusal->reason);
-  server::EditRequest request;
-  request.update = std::get<server::CheckedUpdatePtr>(std::move(checked));
+  EditRequest request;
+  request.update = std::get<CheckedUpdatePtr>(std::move(checked));
   request.is_step2 = is_step2;
   ask(std::move(request));
 }

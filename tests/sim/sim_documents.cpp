@@ -14,7 +14,7 @@ constexpr SimUs kJobUsMax = 50_ms;
 SimDocuments::SimDocuments(const ClientName& process, Random random, Server& server, Ports ports)
     : documents_(process, ports.visible, kSizes), random_(random), server_(server), ports_(std::move(ports)) {}
 
-void SimDocuments::ask(server::DocumentRequest&& request) {
+void SimDocuments::ask(DocumentRequest&& request) {
   requests_.push_back(std::move(request));
   ports_.wake();
 }
@@ -34,7 +34,7 @@ bool SimDocuments::take(Effect& effect, MonotonicMs now_ms) {
 void SimDocuments::turn(MonotonicMs now_ms, bool node_is_away) {
   for (node::DocumentResult& result : std::exchange(results_, {}))
     documents_.take(result, now_ms);
-  for (server::DocumentRequest& request : std::exchange(requests_, {}))
+  for (DocumentRequest& request : std::exchange(requests_, {}))
     documents_.take(std::move(request), now_ms);
   documents_.advance(now_ms, node_is_away);
   for (Event& event : documents_.take_events())
@@ -43,8 +43,8 @@ void SimDocuments::turn(MonotonicMs now_ms, bool node_is_away) {
   node::DocumentOutput output = documents_.take_output();
   for (const SendCredit& credit : output.credits)
     ports_.feed(credit);
-  for (const server::Outgoing& outgoing : output.frames)
-    server_.send_frames(outgoing.to, outgoing.frames, outgoing.credit_bytes);
+  for (const node::DocumentOutput::Frames& frames : output.frames)
+    server_.send_frames(frames.to, frames.bytes, frames.bytes->size());
   for (const node::DocumentOutput::Close& close : output.closes)
     server_.end(close.conn);
   for (const node::DocumentJob& job : output.jobs) {

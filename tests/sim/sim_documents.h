@@ -25,7 +25,7 @@ class SimDocuments {
   SimDocuments(const ClientName& process, Random random, Server& server, Ports ports);
 
   /// From a person. It is handled in the next turn.
-  void ask(server::DocumentRequest&& request);
+  void ask(DocumentRequest&& request);
   /// An event of a person's connection. True: the core does not get it.
   bool take(const Event& event, MonotonicMs now_ms);
   /// Applies an effect that is for documents or their people. Returns false for any other effect.
@@ -46,7 +46,7 @@ class SimDocuments {
   Random random_;
   Server& server_;
   const Ports ports_;
-  std::vector<server::DocumentRequest> requests_;
+  std::vector<DocumentRequest> requests_;
   std::vector<node::DocumentResult> results_;  ///< of work that another thread has done
 };
 

@@ -4,10 +4,10 @@
 #include <rapidjson/document.h>
 
 #include "allocations.h"
+#include "base/json_scanner.h"
 #include "random_values.h"
 #include "support/sanitizers.h"
 #include "wire/client_codec.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::wire::client_hostile_test {
 namespace {

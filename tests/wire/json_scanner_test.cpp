@@ -1,5 +1,5 @@
 // The scanner accepts exactly valid JSON: examples, then random and damaged texts that RapidJSON checks, too.
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 
 #include <gtest/gtest.h>
 #include <rapidjson/memorystream.h>
@@ -203,14 +203,14 @@ TEST(JsonScanner, FindsTheEndOfAStringAtEachAlignment) {
 }
 
 TEST(JsonScanner, UnescapesToUtf8) {
-  EXPECT_EQ(unescape(R"("a\"\\\/\b\f\n\r\tz")"), "a\"\\/\b\f\n\r\tz");
-  EXPECT_EQ(unescape(R"("\u0041\u00e9\u20AC\ud83d\ude00")"), "A\xC3\xA9\xE2\x82\xAC\xF0\x9F\x98\x80");
-  EXPECT_EQ(unescape(R"("\u0000")"), std::string(1, '\0'));
+  EXPECT_EQ(json_unescape(R"("a\"\\\/\b\f\n\r\tz")"), "a\"\\/\b\f\n\r\tz");
+  EXPECT_EQ(json_unescape(R"("\u0041\u00e9\u20AC\ud83d\ude00")"), "A\xC3\xA9\xE2\x82\xAC\xF0\x9F\x98\x80");
+  EXPECT_EQ(json_unescape(R"("\u0000")"), std::string(1, '\0'));
   for (const char* half : {R"("\ud800")", R"("\ud800x")", R"("\ud800\n")", R"("\ud800\u0041")", R"("\udc00")"}) {
-    EXPECT_FALSE(unescape(half)) << half;
+    EXPECT_FALSE(json_unescape(half)) << half;
   }
-  EXPECT_EQ(plain("\"abc\""), "abc");
-  EXPECT_FALSE(plain(R"("a\nc")"));
+  EXPECT_EQ(json_plain("\"abc\""), "abc");
+  EXPECT_FALSE(json_plain(R"("a\nc")"));
 }
 
 TEST(Utf8, AcceptsEachCharacterAndNothingElse) {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/json_scanner.h"
 #include "config/config_values.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -38,26 +38,26 @@ bool JsonObject::flag(std::string_view name) const {
 }
 
 std::optional<JsonObject> slice_object(std::string_view json) {
-  wire::JsonScanner scanner(json, kAnyDepth);
+  JsonScanner scanner(json, kAnyDepth);
   std::vector<JsonObject::Member> members;
   std::string_view name;
   if (!scanner.begin_object()) return std::nullopt;
   while (scanner.next_member(name)) {
-    wire::JsonSlice value;
+    JsonSlice value;
     if (!scanner.value(value)) return std::nullopt;
     // A name with half of a surrogate pair is valid JSON but no text. Nobody asks for it.
-    members.push_back({wire::unescape(name).value_or(std::string()), value.text});
+    members.push_back({json_unescape(name).value_or(std::string()), value.text});
   }
   if (scanner.fault() != nullptr || !scanner.end()) return std::nullopt;
   return JsonObject(std::move(members));
 }
 
 std::optional<std::vector<std::string_view>> slice_array(std::string_view json) {
-  wire::JsonScanner scanner(json, kAnyDepth);
+  JsonScanner scanner(json, kAnyDepth);
   std::vector<std::string_view> elements;
   if (!scanner.begin_array()) return std::nullopt;
   while (scanner.next_element()) {
-    wire::JsonSlice value;
+    JsonSlice value;
     if (!scanner.value(value)) return std::nullopt;
     elements.push_back(value.text);
   }
@@ -66,15 +66,15 @@ std::optional<std::vector<std::string_view>> slice_array(std::string_view json) 
 }
 
 std::string text_of(std::string_view raw) {
-  wire::JsonScanner scanner(raw, kAnyDepth);
-  wire::JsonSlice value;
-  if (!scanner.value(value) || !scanner.end() || value.kind != wire::JsonKind::string) return {};
-  return wire::unescape(value.text).value_or(std::string());
+  JsonScanner scanner(raw, kAnyDepth);
+  JsonSlice value;
+  if (!scanner.value(value) || !scanner.end() || value.kind != JsonKind::string) return {};
+  return json_unescape(value.text).value_or(std::string());
 }
 
 std::string json_mistake(std::string_view json) {
-  wire::JsonScanner scanner(json, kAnyDepth);
-  wire::JsonSlice value;
+  JsonScanner scanner(json, kAnyDepth);
+  JsonSlice value;
   if (scanner.value(value) && scanner.end()) return {};
   return std::string(scanner.fault()) + " (byte " + std::to_string(scanner.fault_at() + 1) + ")";
 }

@@ -12,6 +12,7 @@
 
 #include "access/encoding.h"
 #include "base/clock.h"
+#include "base/json_scanner.h"
 #include "base/json_writer.h"
 #include "base/reserved_names.h"
 #include "base/text.h"
@@ -21,7 +22,6 @@
 #include "cli/formats/scene.h"
 #include "config/config_values.h"
 #include "model/removal_marks.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -80,8 +80,8 @@ std::string data_mistake(std::string_view data) {
   if (data.size() > kDataBytesMax) {
     return "expected at most " + std::to_string(kDataBytesMax) + " bytes, found " + std::to_string(data.size());
   }
-  wire::JsonScanner scanner(data, kDataDepthMax);
-  wire::JsonSlice value;
+  JsonScanner scanner(data, kDataDepthMax);
+  JsonSlice value;
   if (!scanner.value(value))
     return "expected at most " + std::to_string(kDataDepthMax) + " levels of nesting, found more";
   return {};

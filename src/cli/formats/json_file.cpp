@@ -4,10 +4,10 @@
 #include <limits>
 #include <optional>
 
+#include "base/json_scanner.h"
 #include "base/text.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -58,8 +58,8 @@ std::string cause_of(std::string_view text, std::size_t at, bool is_behind_a_val
 }
 
 std::optional<JsonError> error_in(std::string_view text) {
-  wire::JsonScanner scanner(text, std::numeric_limits<unsigned>::max());
-  wire::JsonSlice value;
+  JsonScanner scanner(text, std::numeric_limits<unsigned>::max());
+  JsonSlice value;
   const bool has_value = scanner.value(value);
   if (has_value && scanner.end()) return std::nullopt;
   // An error at the end belongs to the last line that has text.

@@ -56,9 +56,9 @@ server::HttpResponse document_response(std::string update, const Cursor& strokes
   return response;
 }
 
-int status_for(const server::Rejection& rejection) {
-  if (rejection.code == server::kCloseGone) return 410;
-  return rejection.code == server::kCloseTooLarge ? 413 : 503;
+int status_for(const Rejection& rejection) {
+  if (rejection.code == kCloseGone) return 410;
+  return rejection.code == kCloseTooLarge ? 413 : 503;
 }
 
 }  // namespace
@@ -87,9 +87,9 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   const ConnId conn = conn_as(ConnKind::transfer, ++last_conn_);
   transfer.begin_ms = now_ms_;
   transfer.bytes += kTransferBytes;
-  server::Admit admit;
+  Admit admit;
   admit.channel = transfer.drawing;
-  admit.dialect = server::Dialect::request;
+  admit.dialect = Dialect::request;
   admit.client = name_ + '-' + std::to_string(last_conn_);
   admit.share = transfer.share;
   admit.room = std::move(room);
@@ -124,7 +124,7 @@ void DocumentTransfers::on_message(ConnId conn, const DocumentMessage& message) 
   const Transfer& transfer = transfers_.at(conn);
   if (std::holds_alternative<told::StateWanted>(message)) {
     // The document is loaded, so it can tell what is new.
-    if (transfer.update != nullptr) ask(conn, server::EditRequest{{}, transfer.update, true});
+    if (transfer.update != nullptr) ask(conn, EditRequest{{}, transfer.update, true});
   } else if (std::holds_alternative<told::Saved>(message)) {
     finish(conn, saved_response(transfer.drawing));
   } else if (const auto* const content = std::get_if<told::Content>(&message)) {
@@ -177,7 +177,7 @@ void DocumentTransfers::read_on(ConnId conn) {
   }
   if (transfer.phase == Transfer::Phase::known && documents_.has(transfer.drawing, transfer.strokes)) {
     transfer.phase = Transfer::Phase::read;
-    return ask(conn, server::SyncRequest());
+    return ask(conn, SyncRequest());
   }
   // A document that may be empty only here sends nothing for some time.
   const bool is_being_read = transfer.phase == Transfer::Phase::read && transfer.strokes.size() != 0;

@@ -1,5 +1,5 @@
 // Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a person in the room
-// for a short time, with server::Dialect::request. So it has the memory, the limits and the answers of the open documents.
+// for a short time, with Dialect::request. So it has the memory, the limits and the answers of the open documents.
 #pragma once
 
 #include <cstddef>
@@ -48,8 +48,8 @@ class DocumentTransfers {
   struct Transfer {
     ConnId http = 0;
     Channel drawing;
-    std::uint64_t share = 0;                    ///< see ConnOpened
-    server::CheckedUpdatePtr update = nullptr;  ///< to be stored. Null: the document is read
+    std::uint64_t share = 0;            ///< see ConnOpened
+    CheckedUpdatePtr update = nullptr;  ///< to be stored. Null: the document is read
     MonotonicMs begin_ms = 0;
     // To read a document, the core first gets what other nodes have. Then the document gets these strokes, and then the transfer.
     enum class Phase { ask, asked, known, read } phase = Phase::ask;
@@ -59,7 +59,7 @@ class DocumentTransfers {
     std::size_t bytes = 0;   ///< of memory
     std::string if_none_match = {};
     /// The document is not loaded while the client may have it already.
-    std::optional<server::Admit> postponed = {};
+    std::optional<Admit> postponed = {};
   };
 
   void begin(Transfer&& transfer, std::string room, std::string user);

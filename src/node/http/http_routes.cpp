@@ -269,19 +269,19 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room, s
   if (request.method != "POST") return server::wrong_method("GET, HEAD, POST, DELETE");
   return allow(StoreDocument(), [&]() -> Asked<StoreDocument> {
     check_query(query, CallKind::document_update);
-    auto checked = server::CheckedUpdate::check(request.body);
+    auto checked = CheckedUpdate::check(request.body);
     if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) {
       return refusal_of_update(*fault);
     }
     // Yjs would ignore them, but "saved" must not be the answer to several updates of which one is stored.
-    const std::size_t end = request.body.size() - std::get<server::CheckedUpdatePtr>(checked)->outline.trailing_bytes;
+    const std::size_t end = request.body.size() - std::get<CheckedUpdatePtr>(checked)->outline.trailing_bytes;
     if (request.body.find_first_not_of(std::string_view("\0\r\n ", 4), end) != std::string::npos) {
       return refusal(ErrorCode::bad_message,
                      "the body continues after its Yjs update: send one update in each request, or join them with "
                      "Y.mergeUpdates()");
     }
     return StoreDocument{
-        request.conn,  drawing, std::move(std::get<server::CheckedUpdatePtr>(checked)), request.access.user_id(),
+        request.conn,  drawing, std::move(std::get<CheckedUpdatePtr>(checked)), request.access.user_id(),
         request.share, *room};
   });
 }

@@ -10,7 +10,7 @@
 #include "inkmesh/event.h"
 #include "inkmesh/status_values.h"
 #include "node/http/revocation_calls.h"
-#include "server/document_requests.h"
+#include "server/document_needs.h"
 #include "server/server.h"
 #include "surveys/survey_pages.h"
 
@@ -47,7 +47,7 @@ struct LoadFile {
 struct StoreDocument {
   ConnId conn = 0;
   Channel drawing;  ///< see yjs::drawing_of_room()
-  server::CheckedUpdatePtr update;
+  CheckedUpdatePtr update;
   std::string user;         ///< see Stroke
   std::uint64_t share = 0;  ///< see ConnOpened
   std::string room = {};    ///< as the app names it

@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_scanner.h"
 #include "base/reserved_names.h"
 #include "node/http/request_input.h"
 #include "server/http.h"
 #include "surveys/survey_json.h"
 #include "wire/client_codec.h"
-#include "wire/json_scanner.h"
 #include "wire/mesh_codec.h"
 #include "yjs/room_name.h"
 
@@ -77,8 +77,8 @@ surveys::Request read_connections(const QueryParameters& query) {
 /// Clients get the data of strokes unchecked.
 bool gives_only_json(const Question& question) {
   const auto is_json = [](const StrokePtr& stroke) {
-    wire::JsonScanner scanner(stroke->data, kDataDepthMax);
-    wire::JsonSlice value;
+    JsonScanner scanner(stroke->data, kDataDepthMax);
+    JsonSlice value;
     return stroke->data.empty() || (scanner.value(value) && scanner.end());
   };
   const auto* const given = std::get_if<LogsGiven>(&question);

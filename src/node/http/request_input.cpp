@@ -6,13 +6,13 @@
 #include <set>
 #include <utility>
 
+#include "base/json_scanner.h"
 #include "base/mutex.h"
 #include "base/query.h"
 #include "base/text.h"
 #include "base/unicode_text.h"
 #include "node/process/logging.h"
 #include "wire/client_codec.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::node {
 namespace {
@@ -60,13 +60,13 @@ class UnknownParts {
 
 /// False if `body` is no JSON object.
 bool check_fields(std::string_view body, const std::vector<std::string>& known, CallKind kind) {
-  wire::JsonScanner scanner(body, static_cast<unsigned>(kDataDepthMax));
+  JsonScanner scanner(body, static_cast<unsigned>(kDataDepthMax));
   if (!scanner.begin_object()) return false;
   UnknownParts unknown("field", known);
   std::string_view key;
-  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-    const std::string name = wire::unescape(key).value_or(std::string());
-    const bool has_value = value.kind != wire::JsonKind::null && value.text != "false" && value.text != R"("")";
+  for (JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+    const std::string name = json_unescape(key).value_or(std::string());
+    const bool has_value = value.kind != JsonKind::null && value.text != "false" && value.text != R"("")";
     if (!is_among(known, name)) unknown.add(name, has_value, wire::field_misleads(kind, name, value));
   }
   unknown.warn();
@@ -133,18 +133,18 @@ std::optional<Cursor> QueryParameters::cursor() const {
 
 StrictFields::StrictFields(std::string_view json, std::vector<std::string> known, const std::string& expected) {
   constexpr unsigned depth_max = 16;
-  wire::JsonScanner scanner(json, depth_max);
+  JsonScanner scanner(json, depth_max);
   if (!scanner.begin_object()) throw BadRequest("the body must be a JSON object with " + expected);
   std::string_view key;
-  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-    const std::string name = wire::unescape(key).value_or(std::string());
+  for (JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+    const std::string name = json_unescape(key).value_or(std::string());
     if (!is_among(known, name)) {
       const std::string last = " and " + known.back();
       known.pop_back();
       throw BadRequest("the body may have only the fields " + joined(known) + last + ", not " + shown_name(name));
     }
     if (values_.count(name) != 0) throw BadRequest("the body has " + name + " twice");
-    if (value.kind != wire::JsonKind::null) values_.emplace(name, value);
+    if (value.kind != JsonKind::null) values_.emplace(name, value);
   }
   if (scanner.fault() != nullptr || !scanner.end())
     throw BadRequest("the body is not valid JSON, at byte " + std::to_string(scanner.fault_at()));
@@ -153,7 +153,7 @@ StrictFields::StrictFields(std::string_view json, std::vector<std::string> known
 std::optional<std::string> StrictFields::text(const std::string& name, const std::string& form) const {
   const auto found = values_.find(name);
   if (found == values_.end()) return std::nullopt;
-  auto value = found->second.kind == wire::JsonKind::string ? wire::unescape(found->second.text) : std::nullopt;
+  auto value = found->second.kind == JsonKind::string ? json_unescape(found->second.text) : std::nullopt;
   if (!value) throw BadRequest(name + " must be a string" + form);
   return value;
 }
@@ -185,7 +185,7 @@ void check_query(std::string_view query, CallKind kind) {
 void check_unused_body(std::string_view body, CallKind kind) {
   const std::string text = as_utf8(body);
   if (check_fields(text, {}, kind)) return;
-  wire::JsonScanner list(text, static_cast<unsigned>(kDataDepthMax));
+  JsonScanner list(text, static_cast<unsigned>(kDataDepthMax));
   if (kind == CallKind::deletion && list.begin_array() && list.next_element())
     throw BadRequest("the body is a list, but this call can only delete everything. Nothing was done");
   check_query(text, kind);

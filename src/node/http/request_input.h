@@ -53,7 +53,7 @@ class StrictFields {
   bool flag(const std::string& name) const;
 
  private:
-  std::map<std::string, wire::JsonSlice> values_;
+  std::map<std::string, JsonSlice> values_;
 };
 
 /// Decimal digits, up to kNumberMax.

@@ -7,7 +7,8 @@ struct MDB_txn;
 
 namespace inkmesh::store {
 
-/// Every transaction that deletes records calls this, which sets kDeletedEntry. An earlier time stays.
+/// Sets kDeletedEntry, unless it already has a time. A transaction calls this if it leaves bytes in free pages that must not stay in the
+/// file: those of a deleted channel, or of permanently removed strokes. Ordinary removals and dropped extra copies set no mark.
 /// `meta`: the handle of that table.
 void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us);
 /// 0: the store's files have no bytes of deleted strokes.

@@ -9,7 +9,7 @@
 
 #include "base/mutex.h"
 
-namespace inkmesh::server {
+namespace inkmesh {
 
 class ByteShares {
  public:
@@ -47,4 +47,4 @@ class ByteShares {
   std::uint64_t total_ GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace inkmesh::server
+}  // namespace inkmesh

@@ -1,4 +1,4 @@
-#include "wire/json_scanner.h"
+#include "base/json_scanner.h"
 
 #include <endian.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/utf8.h"
 
-namespace inkmesh::wire {
+namespace inkmesh {
 namespace {
 
 constexpr std::uint64_t repeat(unsigned char byte) {
@@ -319,13 +319,13 @@ bool JsonScanner::escape() {
   return true;
 }
 
-std::optional<std::string_view> plain(std::string_view quoted) {
+std::optional<std::string_view> json_plain(std::string_view quoted) {
   const std::string_view inside = quoted.substr(1, quoted.size() - 2);
   if (inside.find('\\') != std::string_view::npos) return std::nullopt;
   return inside;
 }
 
-std::optional<std::string> unescape(std::string_view quoted) {
+std::optional<std::string> json_unescape(std::string_view quoted) {
   const std::string_view inside = quoted.substr(1, quoted.size() - 2);
   std::string out;
   out.reserve(inside.size());
@@ -355,4 +355,4 @@ std::optional<std::string> unescape(std::string_view quoted) {
   return out;
 }
 
-}  // namespace inkmesh::wire
+}  // namespace inkmesh

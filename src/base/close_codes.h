@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-namespace inkmesh::server {
+namespace inkmesh {
 
 // With their names in IANA's registry (RFC 6455, section 11.7).
 constexpr std::uint16_t kCloseNormal = 1000;
@@ -23,4 +23,4 @@ constexpr std::uint16_t kCloseTooLarge = 4413;  ///< the client would send the s
 // After others they do.
 constexpr std::uint16_t kCloseExpired = 4501;  ///< the token has expired: the app gives the client another one
 
-}  // namespace inkmesh::server
+}  // namespace inkmesh

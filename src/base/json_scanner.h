@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace inkmesh::wire {
+namespace inkmesh {
 
 enum class JsonKind { null, boolean, number, string, array, object };
 
@@ -93,9 +93,9 @@ class JsonScanner {
 
 /// The characters of a string that a JsonScanner has read, as UTF-8. Nothing if an escape is half of a surrogate pair:
 /// that is valid JSON, but no text.
-std::optional<std::string> unescape(std::string_view quoted);
+std::optional<std::string> json_unescape(std::string_view quoted);
 
 /// The characters between the quotes, without a copy. Nothing if there are escapes.
-std::optional<std::string_view> plain(std::string_view quoted);
+std::optional<std::string_view> json_plain(std::string_view quoted);
 
-}  // namespace inkmesh::wire
+}  // namespace inkmesh

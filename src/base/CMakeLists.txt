@@ -1,0 +1,1 @@
+inkmesh_library(inkmesh_base)
