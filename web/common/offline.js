@@ -1,14 +1,15 @@
 // Keeps pages for times without a network. offline_worker.js returns them then. Browsers allow this only over HTTPS and on localhost.
 import { homeAddress } from './address.js';
+import { recall, remember } from './memory.js';
 import { DOOR, PAGES, cacheNameOf } from './offline_cache.js';
 
 const START = 'boards';
+/** The setting that has `true` for each page that was opened in this browser. */
+const OPENED = 'opened';
+const PAUSES_MS = [2_000, 10_000, 60_000, 300_000]; // between attempts. After the last one, the next page tries again
 
 /** The paths of the files that a page names. @param {string} html */
 const filesOf = (html) => [...html.matchAll(/"(assets\/[\w.-]+)"/g)].map(([, path]) => path);
-
-/** @param {string} what @param {unknown} error */
-const warn = (what, error) => console.warn(`inkmesh: ${what} is not kept for offline use:`, error); // the next page tries again
 
 /**
  * @param {string} path
@@ -70,22 +71,47 @@ async function removeUnused(cache, kept) {
 }
 
 /**
- * Keeps this page and the start page, with the files that they name, and updates the pages that were kept before. Fonts and
- * translations stay in the HTTP cache. Never rejects.
+ * Keeps the start page and all pages that were opened, and updates those that were kept before.
+ *
+ * @param {string} own The path of this page.
+ * @returns {Promise<boolean>} False if something has failed. Never rejects.
  */
-export async function keepForOffline() {
+async function keepPages(own) {
   const home = homeAddress();
-  const own = (location.origin + location.pathname).slice(home.length);
+  const opened = { ...recall(OPENED), [own]: true };
+  let isDone = true;
+  /** @param {string} what @param {unknown} error */
+  const fail = (what, error) => {
+    isDone = false;
+    console.warn(`inkmesh: ${what} is not kept for offline use:`, error);
+  };
   try {
-    if (!(await navigator.serviceWorker?.register(`${home}offline.js`))) return;
+    if (!(await navigator.serviceWorker?.register(`${home}offline.js`))) return true;
     const cache = await caches.open(cacheNameOf(home));
     const kept = await keptPaths(cache);
-    await keepPage(cache, START, own === START);
+    await keepPage(cache, START, START in opened);
     await noteDoor(cache); // the start page has arrived, so a redirect is not that of a proxy to its login page
-    for (const page of PAGES.filter((one) => one !== START && (one === own || kept.includes(one))))
-      await keepPage(cache, page, true).catch((error) => warn(`/${page}`, error));
+    const editors = PAGES.filter((page) => page !== START && (page in opened || kept.includes(page)));
+    editors.sort((a, b) => Number(b === own) - Number(a === own)); // this one first, because its tab may close soon
+    for (const page of editors) await keepPage(cache, page, true).catch((error) => fail(`/${page}`, error));
     await removeUnused(cache, kept);
   } catch (error) {
-    warn('this page', error);
+    fail('this page', error);
   }
+  return isDone;
+}
+
+/**
+ * Keeps this page and the start page, with the files that they name. Fonts and translations stay in the HTTP cache. Never rejects.
+ *
+ * Downloads end when the person leaves the page. So it is noted before the first one, and whichever page opens next finishes the work.
+ */
+export async function keepForOffline() {
+  const own = (location.origin + location.pathname).slice(homeAddress().length);
+  if (PAGES.includes(own)) remember(OPENED, { ...recall(OPENED), [own]: true });
+  for (const pauseMs of PAUSES_MS) {
+    if (await keepPages(own)) return;
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+  await keepPages(own);
 }

@@ -7,11 +7,12 @@ import { until } from '../support/process.mjs';
 import { Splitter } from '../support/splitter.mjs';
 
 const LOGIN = '<!doctype html><title>Log in</title><script src="assets/login.js"></script>';
+const passing = () => false;
 
 /** Makes the node's pages and styles those of the release `release`. `intercept` may answer a request instead. */
 class Proxy extends Splitter {
   release = 1;
-  intercept = () => false;
+  intercept = passing;
 
   async forward(request, response) {
     const url = new URL(request.url.replace(/-release\d/, ''), this.http);
@@ -25,12 +26,15 @@ class Proxy extends Splitter {
 }
 
 let cluster, node, browser, proxy, page;
+/** What the current page has failed to keep. */
+const warnings = [];
 
 before(async () => {
   [cluster, browser] = await Promise.all([Cluster.start({ nodes: 1 }), launch()]);
   [node] = cluster.nodes;
   proxy = await Proxy.listen(() => node);
   page = await (await browser.newContext({ deviceScaleFactor: 0.25, serviceWorkers: 'allow' })).newPage();
+  page.on('console', (message) => message.text().includes('not kept for offline use') && warnings.push(message.text()));
 });
 after(async () => {
   await browser?.close();
@@ -38,7 +42,13 @@ after(async () => {
   await cluster?.stop();
 });
 
-const open = (target) => page.goto(`${proxy.http}/${target}`);
+/** Opens a page with other properties of the proxy. The last page is left first, because it may still be filling the cache. */
+async function open(target, changes = {}) {
+  await page.goto('about:blank');
+  Object.assign(proxy, changes);
+  warnings.length = 0;
+  return page.goto(`${proxy.http}/${target}`);
+}
 const redirect = (response, location) => response.writeHead(302, { location }).end();
 const unreachable = (_, response) => response.destroy();
 
@@ -64,33 +74,33 @@ const keeps = (...wanted) => until('the pages are kept', async () => {
 it('without sign-in, the bare address opens its board offline', async () => {
   await open('');
   await keeps('/ 1', '/assets/board 1', '/boards 1', '/assets/boards 1');
-  proxy.intercept = unreachable;
-  await open('');
+  await open('', { intercept: unreachable });
   await page.locator('canvas.interactive').waitFor();
 });
 
 it('a login page or a redirect replaces no page and is not kept as a file', async () => {
-  proxy.release = 2;
   const answers = [(response) => redirect(response, '/login'), (response) => response.writeHead(200, { 'content-type': 'text/html' }).end(LOGIN)];
   for (const answer of answers) {
     for (const guarded of [/^\/boards$/, /^\/assets\/boards-/]) {
-      proxy.intercept = ({ pathname }, response) => guarded.test(pathname) && answer(response);
-      await Promise.all([page.waitForEvent('console', (message) => message.text().includes('not kept for offline use')), open('pad')]);
+      const intercept = ({ pathname }, response) => guarded.test(pathname) && answer(response);
+      await open('pad', { release: 2, intercept });
+      await until('the attempt has failed', () => warnings.length > 0);
       await keeps('/ 1', '/assets/board 1', '/boards 1', '/assets/boards 1');
     }
   }
 });
 
-it('after an upgrade that turns sign-in on, the start page replaces all kept pages', async () => {
+const UPGRADED = ['/ 2', '/assets/board 2', '/boards 2', '/assets/boards 2', '/pad 2', '/assets/pad 2'];
+
+it('after an upgrade that turns sign-in on, the start page replaces all kept pages, and adds the pad that had failed', async () => {
   await page.evaluate(async () => (await caches.open(`inkmesh ${location.origin}/`)).put('boards?door=1', new Response('kept by release 0.4.0')));
-  proxy.intercept = ({ pathname, searchParams }, response) => pathname === '/' && !searchParams.has('board') && redirect(response, 'boards?door=1');
-  await open('');
-  await keeps('/ 2', '/assets/board 2', '/boards 2', '/assets/boards 2', '/door');
+  const intercept = ({ pathname, searchParams }, response) => pathname === '/' && !searchParams.has('board') && redirect(response, 'boards?door=1');
+  await open('', { intercept });
+  await keeps(...UPGRADED, '/door');
 });
 
 it('with sign-in, the bare address leads to the start page offline, boards open, and calls are not answered', async () => {
-  proxy.intercept = unreachable;
-  const answer = await open('?stay=1');
+  const answer = await open('?stay=1', { intercept: unreachable });
   assert.equal(answer.url(), `${proxy.http}/boards?door=1&stay=1`);
   await page.locator('#search').waitFor({ state: 'attached' });
   for (const path of ['sign-in', 'sign-out', 'links', 'access']) await assert.rejects(page.evaluate((call) => fetch(call), path), /Failed to fetch/);
@@ -99,7 +109,26 @@ it('with sign-in, the bare address leads to the start page offline, boards open,
 });
 
 it('when sign-in is turned off again, the bare address is a board again', async () => {
-  proxy.intercept = () => false;
-  await open('boards');
-  await keeps('/ 2', '/assets/board 2', '/boards 2', '/assets/boards 2');
+  await open('boards', { intercept: passing });
+  await keeps(...UPGRADED);
+});
+
+/** The request for the copy of the text page. The page itself is opened with a query. */
+const isCopyOfText = ({ pathname, search }) => pathname === '/text' && !search;
+
+it('an editor that is left before it is kept is kept by the next page', async () => {
+  let held;
+  await open('text?room=left', { intercept: (url, response) => isCopyOfText(url) && (held = response) });
+  await until('the download has begun', () => held);
+  await open('boards', { intercept: passing });
+  held.destroy();
+  await keeps(...UPGRADED, '/text 2', '/assets/text 2');
+});
+
+it('a download that fails is repeated while the page stays open', async () => {
+  await page.evaluate(async () => (await caches.open(`inkmesh ${location.origin}/`)).delete('text'));
+  let requests = 0;
+  await open('text?room=stays', { intercept: (url, response) => isCopyOfText(url) && requests++ === 0 && response.writeHead(429).end() });
+  await until('the download is repeated', () => requests > 1);
+  await keeps(...UPGRADED, '/text 2', '/assets/text 2');
 });
