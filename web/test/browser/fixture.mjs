@@ -41,7 +41,8 @@ export class Fixture {
     page.requested = [];
     page.on('pageerror', (error) => page.faults.push(String(error.stack ?? error)));
     page.on('console', (message) => {
-      if (message.type() === 'error' && !NETWORK_ERROR.test(message.text())) page.faults.push(message.text());
+      if (message.type() !== 'error' || NETWORK_ERROR.test(message.text())) return;
+      page.faults.push(`${message.text()} (${message.location().url})`);
     });
     page.on('request', (request) => page.requested.push(new URL(request.url())));
     return page;

@@ -82,6 +82,19 @@ test('a node that hangs is abandoned', async () => {
   node.hung = false;
 });
 
+test('slow handshakes, as on a busy machine, cause no error in the page', async () => {
+  const page = await fixture.show(0, 'slow');
+  const { nodes } = fixture.cluster;
+  await when(page, () => window.inkmesh.board.state().nodes.length === 3);
+  const asked = ({ address }) => page.waitForResponse((answer) => answer.url().includes(`${address}/welcome`));
+  const checks = nodes.slice(0, 2).map(asked); // the page's own origin, and another one
+  for (const node of nodes) node.hung = true;
+  await draw(page, wave(100, 100));
+  await Promise.all(checks).finally(() => nodes.forEach((node) => (node.hung = false)));
+  await showsAll(page, 1);
+  assert.deepEqual(page.faults, []);
+});
+
 test('after goaway, the page changes its node and loses no stroke', async () => {
   const page = await fixture.show(1, 'away');
   await draw(page, wave(100, 100));

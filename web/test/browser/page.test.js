@@ -54,8 +54,8 @@ test('a reload in the middle of a line keeps what was drawn; the page loads ever
   await showsAll(page, 1);
   assert.ok((await inked(page)) > 100);
   const [own, ...others] = fixture.cluster.nodes.map(({ address }) => address);
-  // After some seconds without a connection, the page asks other nodes why.
-  const isProbe = ({ host, pathname }) => others.includes(host) && pathname === '/readyz';
+  // After a slow handshake, or some seconds without a connection, the page asks other nodes why.
+  const isProbe = ({ host, pathname }) => others.includes(host) && ['/welcome', '/readyz'].includes(pathname);
   assert.deepEqual([...new Set(page.requested.filter((url) => !isProbe(url)).map(({ host }) => host))], [own]);
 });
 

@@ -164,6 +164,11 @@ class FakeNode {
       response.end(JSON.stringify({ auth: false, sign_in: 'off', anonymous: 'admin' }));
       return;
     }
+    // A client asks this whenever a handshake is slow. These nodes have only WebSockets, but browsers log an error status as an error.
+    if (pathname === '/welcome') {
+      response.writeHead(204, { 'Access-Control-Allow-Origin': '*' }).end();
+      return;
+    }
     const [, deleted] = (request.method === 'DELETE' && pathname.match(/^\/channels\/([^/]+)$/)) || [];
     if (deleted) {
       this.cluster.delete(deleted);
