@@ -120,6 +120,7 @@ it('an encrypted board keeps its key, view and photo, names its files, and moves
     if (kind === 'text') await page.locator('.ProseMirror:focus').waitFor();
     await goHome(page);
   }
+  await page.locator('.card').first().waitFor();
   assert.deepEqual(await titles(page), ['Beds 1/2', 'Untitled', 'Untitled']);
   await until('the snow is white in the dark theme', async () => {
     const { data, width, height } = await pixelsOf(page, '.preview');

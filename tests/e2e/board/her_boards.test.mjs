@@ -4,7 +4,7 @@ import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { newKey } from '../../../web/encrypted/key.js';
 import { BoardWindow, shape, storedNow } from '../support/board.mjs';
-import { launch } from '../support/browser.mjs';
+import { launch, storeCardBeforeLeaving } from '../support/browser.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 import { claimsOf, invite, makeLink, post, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
@@ -74,6 +74,7 @@ it('the front door says how to get in, and nobody sees the boards of the person 
   await open(`${http}/pad?board=${ann.prefix}trip#token=${link}`);
   await page.locator('.mark', { hasText: 'view only' }).waitFor();
   assert.equal(await page.locator('#undo').isVisible(), false);
+  await storeCardBeforeLeaving(page);
   await page.getByRole('link', { name: 'Your boards' }).click();
   await shows(page, [`${ann.prefix}trip`]);
   assert.deepEqual(await menuOf(page, `${ann.prefix}trip`), ['Pin', 'Forget']);

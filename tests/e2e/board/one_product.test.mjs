@@ -66,6 +66,7 @@ it('all see a title at once and as text, and it travels with export and import',
     .every((part) => part.getBoundingClientRect().right <= innerWidth));
   assert.ok(await isWithinPhone());
   await goHome(bob.page);
+  await bob.page.locator('.card').first().waitFor();
   assert.deepEqual((await titles(bob.page)).sort(), [MARKUP, MARKUP, MARKUP, 'x'.repeat(200)]);
   assert.ok(await isWithinPhone());
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { BoardWindow, post, shape } from '../support/board.mjs';
-import { launch, launchWithProfile, stallDatabase } from '../support/browser.mjs';
+import { launch, launchWithProfile, stallDatabase, storeCardBeforeLeaving } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
@@ -99,8 +99,11 @@ it('a wrong key spoils no entry, and forgetting removes key, copy and unsaved ch
   await rename(page, 'Secret party');
   await window.saved();
   assert.doesNotMatch(JSON.stringify(await node.history(`drawing_u::${name}`)), /Secret|title/);
+  const entries = async () => (await window.kept()).filter(({ store }) => store === 'entries');
+  await until('the entry has the title', async () => (await entries()).some(({ text }) => text.includes('Secret party')));
 
   await window.visit(`${node.http}/encrypted#new=empty`);
+  await until('the second entry', async () => (await entries()).length === 2);
   await window.visit(page.url().replace(/board=\w+/, `board=${name}`), { wait: false });
   await page.getByText('the key of another board').waitFor();
   await goHome(page);
@@ -134,6 +137,7 @@ it('only a token for the whole cluster lists all drawings, page by page', async 
   for (const [name, token] of [['plan100', writer], ...worse.map((one) => ['plan100', one]), ['plan101', writer]]) {
     await window.visit(`${http}/pad?board=${name}#token=${token}`, { wait: false });
     await page.locator('.mark', { hasText: /saved|view only|no access/ }).waitFor();
+    await storeCardBeforeLeaving(page);
     await page.getByRole('banner').getByRole('link', { name: 'Your boards' }).click();
     await page.locator('.card').first().waitFor();
   }

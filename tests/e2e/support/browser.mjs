@@ -86,13 +86,20 @@ export async function stallDatabase(page, name) {
   return () => holder.evaluate((database) => database.close());
 }
 
+/** From now on, the page's timers of exactly `heldMs` never fire. */
+const holdTimers = (page, heldMs) => page.evaluate((held) => {
+  const { setTimeout: later } = globalThis;
+  globalThis.setTimeout = (run, ms, ...values) => later(run, ms === held ? 1e9 : ms, ...values);
+}, heldMs);
+
 const TOAST_MS = 6_000; // of web/pad/status.js and web/history/board.jsx
+const LEAVE_MS = 500; // of web/common/frame.js
 
 /** Keeps the page's toasts from timing out, so that a test on a busy machine cannot miss one. */
-export const keepToasts = (page) => page.evaluate((toastMs) => {
-  const { setTimeout: later } = globalThis;
-  globalThis.setTimeout = (run, ms, ...values) => later(run, ms === toastMs ? 1e9 : ms, ...values);
-}, TOAST_MS);
+export const keepToasts = (page) => holdTimers(page, TOAST_MS);
+
+/** Makes the header's link to the start page wait until the page has stored its card, however busy the machine is. */
+export const storeCardBeforeLeaving = (page) => holdTimers(page, LEAVE_MS);
 
 /** A window with its own browser profile that shows one drawing. */
 export class Window {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { readFile } from 'node:fs/promises';
+import { storeCardBeforeLeaving } from './browser.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -21,11 +22,14 @@ export async function rename(page, title) {
 }
 
 /**
- * Goes to the start page by the link in the header.
+ * Goes to the start page by the link in the header. Its cards may appear later.
  * @param {Page} page
  */
 export async function goHome(page) {
-  await page.getByRole('link', { name: 'Your boards' }).first().click(); // the page without access has two
+  const link = page.getByRole('link', { name: 'Your boards' }).first(); // the page without access has two
+  await link.waitFor();
+  await storeCardBeforeLeaving(page);
+  await link.click();
   await page.locator('#new a[href]').first().waitFor();
 }
 

@@ -174,6 +174,7 @@ it('a copy that the browser opens late gives back unsaved edits and keeps new on
   await ann.page.reload();
   await ann.editor.fill('earlier');
   await offline();
+  await isKept(ann.page);
   await ann.page.goto('about:blank');
   const other = await ann.page.context().newPage();
   await other.goto(`${cluster.urls[0]}/healthz`);
