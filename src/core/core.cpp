@@ -136,7 +136,7 @@ bool Core::node_is_away() const {
   static_assert(silent_ms > core::kHeartbeatMs);
   const Parts& parts = *parts_;
   return std::any_of(parts.cluster.peers().begin(), parts.cluster.peers().end(), [&parts](NodeIx peer) {
-    return !parts.membership.up(peer) || parts.turn.ms() >= parts.membership.peer(peer).heard_ms + silent_ms;
+    return !parts.membership.up(peer) || parts.turn.ms() >= parts.membership.liveness(peer).heard_ms + silent_ms;
   });
 }
 
@@ -465,7 +465,7 @@ void Core::Parts::on(IndexAnswered& event) {
 void Core::Parts::on_woken(ChannelLog& log, bool is_changed) {
   if (log.deleted()) return forget_deleted(log, *log.deletion());
   for (const auto& [origin, origin_log] : log.origins)
-    membership.holds(origin, origin_log.ts());
+    clocks.holds(origin, origin_log.ts());
   if (is_changed) replication.on_changed(log);
   compaction.on_woken(log, is_changed);
 }
@@ -523,7 +523,8 @@ void Core::Parts::on(const Tick&) {
   catch_up.tick();
   if (turn.ms() < tick_ms + core::kTickMs) return;
   tick_ms = turn.ms();
-  // First: all other parts ask which peers are up.
+  clocks.tick();
+  // Before all other parts, which ask which peers are up.
   membership.tick();
   hellos.found_cluster();
   hellos.announce();
@@ -592,7 +593,7 @@ void Core::Parts::admit_clients() {
   health.draining = publisher.draining();
   health.excluded = excluded;
   if (publisher.store_is_full()) health.faults.emplace_back("full: the disk has no space for new strokes");
-  if (membership.clock_wrong()) health.faults.push_back("clock: " + membership.clock_error());
+  if (clocks.is_wrong()) health.faults.push_back("clock: " + clocks.error());
   health.faults.insert(health.faults.end(), impairments.begin(), impairments.end());
   if (const char* const waits = waits_for()) health.starting = waits;
   admission.tick(std::move(health));

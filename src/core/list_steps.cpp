@@ -84,7 +84,7 @@ void Core::Parts::take_list(ListStep step) {
   }
   // The Hellos have the new hash: nodes that join or leave learn of it, too.
   for (const NodeIx peer : contacts)
-    hellos.answer(peer, cluster.is_contact(peer) ? membership.peer(peer).epoch : Epoch());
+    hellos.answer(peer, cluster.is_contact(peer) ? membership.process(peer).epoch : Epoch());
   acks.check_all();
 }
 

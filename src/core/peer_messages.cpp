@@ -36,14 +36,14 @@ void Core::Parts::check_session(NodeIx peer) {
   if (last == session) return;
   // Before anti-entropy begins: its query names the process that was the peer before this one.
   witnesses.on_session(peer);
-  if (last < membership.process_began(peer) && !membership.peer(peer).epoch.empty()) {
+  if (last < membership.process_began(peer) && !membership.process(peer).epoch.empty()) {
     interest.forget(peer);
     // Before anti-entropy begins: it confirms nothing to the peer until the search has ended.
     replication.begin_search(peer);
     peer_sender.forget(peer);
     list_change.on_new_process(peer);
     // The process may have dialled this node when another one was the peer. It learns at once that its frames count.
-    hellos.answer(peer, membership.peer(peer).epoch);
+    hellos.answer(peer, membership.process(peer).epoch);
   }
   in_flight.count_again(peer);
   replication.on_session(peer);
@@ -106,6 +106,7 @@ void Core::Parts::on(const GossipReceived& event) {
   if (!peer) return;
   if (const auto* beat = std::get_if<Heartbeat>(&message.body)) {
     membership.note_heartbeat(*peer, *beat);
+    clocks.note_time(*peer, beat->wall_us);
     on_interest(*peer, interest.check(*peer, beat->interest_version, beat->interest_digest));
   } else {
     on_interest(*peer, interest.apply(*peer, std::get<InterestDelta>(message.body)));
@@ -198,9 +199,9 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   const Origin& origin = last.origin;
   OriginLog& origin_log = log.of(origin);
   if (!divergence.admits(peer, log, last)) return;
-  if (membership.same_list(peer) && core::epoch_of(origin) == membership.peer(peer).epoch)
+  if (membership.same_list(peer) && core::epoch_of(origin) == membership.process(peer).epoch)
     list_change.note_peer_strokes();
-  if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) membership.ahead(origin, last.ts);
+  if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) clocks.ahead(origin, last.ts);
   using Accepted = ChannelLogs::Accepted;
   const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;
   const Accepted accepted = logs.accept(log, origin_log, run.strokes, peer, awaited_by);

@@ -48,7 +48,7 @@ const char* Core::Parts::waits_for() const {
 }
 
 bool Core::Parts::awaits_calls() const {
-  if (membership.superseded()) return false;
+  if (membership.rivals().superseded()) return false;
   const bool names_may_lag = turn.ms() < started_ms + core::kCallBackMs;
   // The network may have come up after the node. A peer that has only just started calls in a moment, and one that cannot call must not
   // take all working nodes out of the load balancer.
@@ -79,8 +79,8 @@ CoreStatus Core::Parts::status() {
   status.ready = status.not_ready_reasons.empty();
   status.needs_resync = anti_entropy.needs_resync();
   if (const auto because = state.needs_resync()) status.resync_reason = *because;
-  status.strokes_ahead = membership.strokes_ahead();
-  status.clock_lead_ms = membership.clock_lead_ms();
+  status.strokes_ahead = clocks.strokes_ahead();
+  status.clock_lead_ms = clocks.lead_ms();
   status.lists_differ = membership.lists_differ();
   status.list_change = list_change.status();
   status.cluster_id = core::Identity::text_of(identity.id().value);
@@ -90,31 +90,31 @@ CoreStatus Core::Parts::status() {
   status.disk_loss = disk_losses.report();
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
-  if (membership.superseded()) status.superseded_by = membership.superseded_by();
+  if (membership.rivals().superseded()) status.superseded_by = membership.rivals().superseded_by();
   const ChannelLog& deletions_log = logs.at(kDeletionsChannel);
   for (const NodeIx node : cluster.contacts()) {
-    const core::Membership::Peer& known = membership.peer(node);
+    const core::Membership::Process& known = membership.process(node);
     PeerStatus peer;
     replication.report(node, peer);
     forwarding.report(node, peer);
     peer.inflight_bytes = in_flight.bytes(node);
     peer.id = cluster.id(node);
-    peer.state = core::Membership::name_of(known.state);
+    peer.state = core::Membership::name_of(membership.liveness(node).state);
     peer.epoch = known.epoch;
     peer.full = known.full;
     peer.needs_resync = membership.up(node) && known.needs_resync;
     peer.same_list = cluster.layout().has(node) ? membership.same_list(node) : membership.has_next_list(node);
-    peer.duplicate = membership.duplicate(node);
+    peer.duplicate = membership.rivals().duplicate(node);
     peer.other_version = membership.other_version(node);
     peer.resync_waits = anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
     // A channel may have been deleted several times. A new node that was never heard has none.
-    if (cluster.layout().has(node) || known.was_heard) {
+    if (cluster.layout().has(node) || membership.was_heard(node)) {
       const std::uint64_t missing = copies.missing_at(node, deletions_log) - former_readers.notices_missing_at(node);
       peer.deletions_missing = std::min(missing, deletions.size() + deletions.erasing());
     }
-    peer.round_trip_ms = known.round_trip_ms;
-    peer.clock_offset_ms = known.clock_offset_ms;
+    peer.round_trip_ms = membership.round_trip_ms(node);
+    peer.clock_offset_ms = clocks.offset_ms(node).value_or(0);
     peer.interest_channels = interest.size(node);
     peer.provisional_interest = interest.provisional(node);
     peer.forwarded_signals = signals.forwarded(node);

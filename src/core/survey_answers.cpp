@@ -15,7 +15,7 @@ std::vector<NodeId> Core::contacts() const {
 
 bool Core::may_lack_strokes() const {
   const Parts& parts = *parts_;
-  return parts.anti_entropy.needs_resync() || parts.membership.superseded() || parts.cluster.has_left() ||
+  return parts.anti_entropy.needs_resync() || parts.membership.rivals().superseded() || parts.cluster.has_left() ||
          parts.hellos.role().is_shut_out;
 }
 

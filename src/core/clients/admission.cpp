@@ -29,13 +29,13 @@ std::string first_of(const std::vector<std::string>& reasons) {
 // ---- other nodes ----------------------------------------------------------------------------------------------------
 
 bool Admission::is_better_off(NodeIx node) const {
-  const Membership::Peer& known = membership_.peer(node);
+  const Membership::Liveness& known = membership_.liveness(node);
   const Peer& peer = peers_[node];
   // It has had the time to say that it is unfit.
   if (!membership_.reachable(node) || turn_.ms() < known.linked_since_ms + kSettledMs) return false;
   if (peer.unfit_ms != 0 && turn_.ms() < peer.unfit_ms + kUnfitMs) return false;
   if (peer.full_ms != 0 && turn_.ms() < peer.full_ms + kWellMs) return false;
-  return !membership_.clock_wrong(node);
+  return !clocks_.is_wrong(node);
 }
 
 bool Admission::some_is_better_off() const {
@@ -57,7 +57,7 @@ void Admission::note_faults(const std::vector<std::string>& faults) {
 
 void Admission::tick(State state) {
   for (const NodeIx node : cluster_.peers()) {
-    if (membership_.peer(node).full) peers_[node].full_ms = turn_.ms();
+    if (membership_.process(node).full) peers_[node].full_ms = turn_.ms();
   }
   note_faults(state.faults);
   // A fault that is over sends nobody away. Those who were sent away stay there until the node is well.

@@ -112,12 +112,12 @@ std::optional<KnownOp> Publisher::find_op(const Publish& publish) const {
 
 std::optional<Refusal> Publisher::refusal(bool no_room) const {
   if (draining_) return Refusal{ErrorCode::unavailable, "the node is about to stop: use another one"};
-  if (membership_.superseded()) {
-    return Refusal{ErrorCode::unavailable, membership_.why_superseded() + "; use another node", 1000};
+  if (membership_.rivals().superseded()) {
+    return Refusal{ErrorCode::unavailable, membership_.rivals().why_superseded() + "; use another node", 1000};
   }
   if (!excluded_.empty()) return Refusal{ErrorCode::unavailable, excluded_ + "; use another node", 1000};
-  if (membership_.clock_wrong()) {
-    return Refusal{ErrorCode::unavailable, "the node's clock is " + membership_.clock_error(), 5000};
+  if (clocks_.is_wrong()) {
+    return Refusal{ErrorCode::unavailable, "the node's clock is " + clocks_.error(), 5000};
   }
   if (no_room) return Refusal{ErrorCode::storage_full, "the node's store is full", 5000};
   if (memory_full_) return Refusal{ErrorCode::unavailable, "the node is short of memory", 500};

@@ -13,6 +13,7 @@ ClusterParts::ClusterParts(const CoreSettings& given, const StoreAtStart& stored
       identity(turn, state, given.addresses),
       refusals(turn, identity, given.self),
       membership(turn, cluster, identity, given.epoch),
+      clocks(turn, cluster, membership),
       links(turn, cluster, membership),
       witnesses(turn, cluster, membership, links, state, given.epoch, stored.position),
       lost_nodes(turn, cluster, membership, state),

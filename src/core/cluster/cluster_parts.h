@@ -1,6 +1,7 @@
 // The parts that know the nodes of the cluster.
 #pragma once
 
+#include "core/cluster/clocks.h"
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/durable_state.h"
 #include "core/cluster/hellos.h"
@@ -31,6 +32,7 @@ struct ClusterParts {
   Identity identity;
   Refusals refusals;
   Membership membership;
+  Clocks clocks;
   Links links;
   Witnesses witnesses;
   LostNodes lost_nodes;

@@ -98,7 +98,7 @@ std::optional<NodeIx> Hellos::on_call(const PeerDialled& call) {
   }
   membership_.note_call(*peer, call);
   const bool is_peer = membership_.is_peer(*peer, hello.epoch);
-  const bool peer_answers = membership_.peer(*peer).answers;
+  const bool peer_answers = membership_.handshake(*peer).answers;
   if (identity_.is_foreign(hello.profile)) {
     refusals_.note(hello, call.address, RefusalReason::other_cluster);
   } else if (!is_peer && !peer_answers && !membership_.is_at_address(*peer, hello.epoch)) {
@@ -106,7 +106,7 @@ std::optional<NodeIx> Hellos::on_call(const PeerDialled& call) {
   }
   after_hello(*peer, hello);
   // A restarted node must not take its ended process for a rival.
-  answer(*peer, is_peer || peer_answers ? membership_.peer(*peer).epoch : Epoch());
+  answer(*peer, is_peer || peer_answers ? membership_.process(*peer).epoch : Epoch());
   return peer;
 }
 
@@ -120,7 +120,7 @@ void Hellos::after_hello(NodeIx peer, const Hello& hello) {
     lost_nodes_.note_returned(peer, !hello.profile.may_lack_strokes);
     identity_.adopt(hello.profile.cluster);
     // The answer may have come before the call that has made the process a peer.
-    const std::optional<Hello>& its_answer = membership_.peer(peer).answer;
+    const std::optional<Hello>& its_answer = membership_.handshake(peer).answer;
     if (membership_.is_at_address(peer, hello.epoch)) context_.on_witnessed(peer, its_answer->profile.witnessed);
   }
   announce();
@@ -164,7 +164,7 @@ void Hellos::found_cluster() {
   const bool is_first = cluster_.layout().nodes().front() == cluster_.self();
   if (!is_first || cluster_.next() != nullptr || !identity_.can_found_with(identity_.id())) return;
   const auto agrees = [this](NodeIx peer) {
-    const std::optional<Profile>& theirs = membership_.peer(peer).profile;
+    const std::optional<Profile>& theirs = membership_.process(peer).profile;
     return membership_.reachable(peer) && membership_.same_list(peer) && theirs &&
            identity_.can_found_with(theirs->cluster);
   };
@@ -195,7 +195,7 @@ void Hellos::announce() {
   if (fields_of(profile()) == fields_of(announced_)) return;
   // A peer was accepted while this node had no id.
   for (const NodeIx peer : cluster_.contacts()) {
-    const std::optional<Profile>& theirs = membership_.peer(peer).profile;
+    const std::optional<Profile>& theirs = membership_.process(peer).profile;
     if (theirs && identity_.is_foreign(*theirs)) membership_.refuse(peer);
   }
   set_peers();
@@ -220,11 +220,11 @@ void Hellos::update_role() {
   facts.leaves = position.leaves;
   facts.joins = position.joins;
   facts.is_misplaced = membership_.is_misplaced();
-  if (membership_.superseded()) facts.superseded = membership_.why_superseded();
+  if (membership_.rivals().superseded()) facts.superseded = membership_.rivals().why_superseded();
   facts.foreign = membership_.foreign_peers();
   for (const NodeIx peer : cluster_.peers()) {
     if (membership_.reachable(peer)) ++facts.reachable;
-    if (const std::optional<KeyRefused::By> by = membership_.peer(peer).key_refused)
+    if (const std::optional<KeyRefused::By> by = membership_.handshake(peer).key_refused)
       ++(*by == KeyRefused::By::peer ? facts.refusing_key : facts.with_other_key);
   }
   role_ = role_of(facts);

@@ -56,7 +56,7 @@ void Links::flush(NodeIx peer) {
   if (link.next.messages.empty()) return;
   link.next_bytes = 0;
   Frame frame = std::exchange(link.next, Frame{});
-  const Epoch& epoch = membership_.peer(peer).epoch;
+  const Epoch& epoch = membership_.process(peer).epoch;
   if (!cluster_.is_contact(peer) || epoch.empty()) return;
   ++link.frames_sent;
   turn_.emit(SendFrame{cluster_.id(peer), std::move(frame), epoch});

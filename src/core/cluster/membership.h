@@ -1,10 +1,9 @@
-// This node's knowledge of each peer: which process it is, whether it is up, its cluster file, its store and its clock.
+// This node's knowledge of each peer: which process it is, whether it is up, its cluster file and its store.
 //
 // Two processes may run under one node id by mistake, a cluster file may have an address of another cluster, and packets
 // of a process may arrive after its end. So a process is the peer only if it answers at the peer's advertised address,
 // has dialled this node, and is of no other cluster (identity.h): the file of each leads to the other. Everything from other
-// processes under that id is ignored. This node learns in the same way whether it is the one that the peers use: their
-// answers name the epoch whose frames they accept.
+// processes under that id is ignored. rivals.h reports such processes.
 //
 // One number says whether a peer is the one we knew: its session. It rises whenever frames from the peer or to it may be
 // lost, and whenever another process is the peer. So some parts of the core store what they learn of a peer with the
@@ -20,15 +19,13 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/identity.h"
+#include "core/cluster/rivals.h"
 #include "core/cluster/timing.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/event.h"
@@ -37,76 +34,53 @@
 
 namespace inkmesh::core {
 
-constexpr std::int64_t kClockOffsetMaxMs = 60'000;
-/// For how many nodes it is kept how far ahead their strokes' times are: more than a node list may have.
-constexpr std::size_t kFurthestMax = 1024;
-
 class Membership {
  public:
   enum class State { unknown, up, suspect, down };
 
-  struct Peer {
-    Epoch epoch;                     ///< of the process that is the peer; empty: none has been heard
-    std::optional<Profile> profile;  ///< of that process
-    std::uint32_t session = 0;
-    std::uint32_t process_began = 0;  ///< the session with which `epoch` began
+  /// What the process that is the peer has said about itself. Starts over with each process.
+  struct Process {
+    Epoch epoch;  ///< empty: none has been heard
+    std::optional<Profile> profile;
+    std::uint64_t list_hash = 0;     ///< 0: unknown
+    MonotonicMs report_list_ms = 0;  ///< when its list is compared with ours for the log; 0: it was
+    bool full = false;
+    bool needs_resync = true;  ///< until a heartbeat says otherwise
+  };
+  /// Failure detection. Starts over with each process.
+  struct Liveness {
     State state = State::unknown;
     MonotonicMs heard_ms = 0;
     MonotonicMs called_ms = 0;        ///< its last Hello on the connection that carries its frames
     MonotonicMs heartbeat_ms = 0;     ///< its last heartbeat, which comes by gossip
-    bool answers = false;             ///< our connection to its address stands; `epoch` is at the other end
-    bool linked = false;              ///< and that process accepts this one's frames
+    bool linked = false;              ///< it answers at its address, and accepts this process's frames
     MonotonicMs linked_since_ms = 0;  ///< when `linked` changed, or the peer came up without it
     MonotonicMs doubted_ms = 0;       ///< until then: it left a question unanswered
-    MonotonicMs round_trip_ms = 0;    ///< the shorter one of the last two; 0: not known, or not of another zone
-    MonotonicMs last_round_trip_ms = kRoundTripMaxMs;
-    bool full = false;
-    bool needs_resync = true;  ///< until a heartbeat says otherwise
-    std::int64_t clock_offset_ms = 0;
-    bool clock_known = false;
-    std::uint64_t list_hash = 0;     ///< 0: unknown
-    bool was_heard = false;          ///< also by an earlier process of this node
-    MonotonicMs report_list_ms = 0;  ///< when it is compared with ours for the log; 0: it was
-    std::uint8_t other_version = 0;
-    MonotonicMs other_version_ms = 0;  ///< 0: it uses our version of the mesh protocol, as far as is known
-    MonotonicMs other_version_logged_ms = 0;
-
-    /// Another process that runs under the peer's id.
-    struct Duplicate {
-      DuplicateProcess process;
-      MonotonicMs since_ms = 0;
-      MonotonicMs heard_ms = 0;
-      MonotonicMs logged_ms = 0;  ///< 0: not reported
-    };
-    Duplicate duplicate;
-    MonotonicMs next_probe_ms = 0;
-
+  };
+  /// Who answers at the peer's address and who calls under its id, which decides which process is the peer.
+  struct Handshake {
     std::optional<Hello> answer;  ///< the last one on our connection to its address, of any process
+    bool answers = false;         ///< that connection stands, and the peer's process is at the other end
     Epoch caller;                 ///< the last process that has dialled this node under its id
-    MonotonicMs one_way_since_ms =
-        0;  ///< the process that answers has not dialled this node; 0: it has, or none answers
-
+    /// Since then the process that answers has not dialled this node. 0: it has, or none answers.
+    MonotonicMs one_way_since_ms = 0;
+    MonotonicMs next_probe_ms = 0;
     /// Why our last call failed, until the peer answers again. It outlasts the peer's process, because that changes no key.
     std::optional<KeyRefused::By> key_refused;
-
-    Epoch accepts;                           ///< the epoch of this node whose frames it accepts, by its last answer
-    bool accepted_us = false;                ///< it has accepted this process at some time
-    MonotonicMs accepts_other_since_ms = 0;  ///< it accepts another process in this one's place; 0: it does not
-    MonotonicMs answered_ms = 0;             ///< the time of its latest answer to a Hello
   };
 
-  Membership(Turn& turn, const ClusterMap& cluster, const Identity& identity, Epoch own_epoch)
-      : turn_(turn), cluster_(cluster), identity_(identity), own_epoch_(std::move(own_epoch)) {}
+  Membership(Turn& turn, const ClusterMap& cluster, const Identity& identity, const Epoch& own_epoch)
+      : turn_(turn), cluster_(cluster), identity_(identity), own_epoch_(own_epoch), rivals_(turn, cluster, own_epoch) {}
 
   // ---- liveness ------------------------------------------------------------------------------------------------
 
   /// A frame or gossip came from a process with the peer's id. False: that process is not the peer.
   bool heard(NodeIx peer, const Epoch& epoch);
   bool is_peer(NodeIx peer, const Epoch& epoch) const {
-    return epoch == peers_[peer].epoch;
+    return epoch == process(peer).epoch;
   }
   bool is_at_address(NodeIx peer, const Epoch& epoch) const {
-    return peers_[peer].answer && peers_[peer].answer->epoch == epoch;
+    return handshake(peer).answer && handshake(peer).answer->epoch == epoch;
   }
   /// The process at the peer's address has answered our Hello.
   void note_answer(NodeIx peer, const Hello& hello);
@@ -126,7 +100,7 @@ class Membership {
   }
   /// An earlier process of this node has heard the node.
   void note_heard_before(NodeIx node) {
-    peers_[node].was_heard = true;
+    peers_[node].history.was_heard = true;
   }
   /// The process that is the peer has turned out to belong to another cluster.
   void refuse(NodeIx node);
@@ -141,10 +115,10 @@ class Membership {
 
   /// See the top of this file. 0 until the peer is heard.
   std::uint32_t session(NodeIx peer) const {
-    return peers_[peer].session;
+    return peers_[peer].history.session;
   }
   std::uint32_t process_began(NodeIx peer) const {
-    return peers_[peer].process_began;
+    return peers_[peer].history.process_began;
   }
   /// Also when the node list has changed.
   void begin_session(NodeIx node);
@@ -153,32 +127,27 @@ class Membership {
     return sessions_;
   }
 
-  // ---- two processes under one id -----------------------------------------------------------------------------------
-
-  /// A second process that runs under the peer's id.
-  std::optional<DuplicateProcess> duplicate(NodeIx peer) const;
-  /// The peers use another process in this one's place.
-  bool superseded() const {
-    return superseded_;
-  }
-  const Epoch& superseded_by() const {
-    return rival_;
-  }
-  /// For people: why this process takes no clients while it is superseded.
-  std::string why_superseded() const;
-  /// Another process ran as this node under that epoch, while this one ran.
-  bool is_rival(const Epoch& epoch) const {
-    return !epoch.empty() && epoch == rival_;
-  }
-
   // ---- the state of peers -------------------------------------------------------------------------------------------
 
-  const Peer& peer(NodeIx node) const {
-    return peers_[node];
+  const Process& process(NodeIx peer) const {
+    return peers_[peer].process;
+  }
+  const Liveness& liveness(NodeIx peer) const {
+    return peers_[peer].liveness;
+  }
+  const Handshake& handshake(NodeIx peer) const {
+    return peers_[peer].handshake;
+  }
+  const Rivals& rivals() const {
+    return rivals_;
+  }
+  /// Some process of this node has heard the node, perhaps an earlier one.
+  bool was_heard(NodeIx node) const {
+    return peers_[node].history.was_heard;
   }
   /// Up or suspect: frames are sent to it, and its copies count. False for this node itself.
   bool up(NodeIx peer) const {
-    return peers_[peer].state == State::up || peers_[peer].state == State::suspect;
+    return liveness(peer).state == State::up || liveness(peer).state == State::suspect;
   }
   /// It is down and leaves the cluster, and the move to the next list has begun.
   bool is_left_behind(NodeIx peer) const {
@@ -186,40 +155,40 @@ class Membership {
   }
   /// Up and linked: a question is likely to be answered.
   bool reachable(NodeIx peer) const {
-    return up(peer) && peers_[peer].linked;
+    return up(peer) && liveness(peer).linked;
   }
   /// Reachable, and its frames and its gossip arrive too. These are three connections, and any one of them keeps a peer up.
   bool fully_connected(NodeIx peer) const {
-    const Peer& known = peers_[peer];
+    const Liveness& known = liveness(peer);
     return reachable(peer) && turn_.ms() < std::min(known.called_ms, known.heartbeat_ms) + kDownMs;
   }
   /// Its Hello says that its store may lack strokes that it has acknowledged.
   bool may_lack_strokes(NodeIx peer) const {
-    return peers_[peer].profile && peers_[peer].profile->may_lack_strokes;
+    return process(peer).profile && process(peer).profile->may_lack_strokes;
   }
   /// For any reason. Its Hello tells of lost strokes before its next frame, whereas a heartbeat may be late.
   bool needs_resync(NodeIx peer) const {
-    return peers_[peer].needs_resync || may_lack_strokes(peer);
+    return process(peer).needs_resync || may_lack_strokes(peer);
   }
   bool understands(NodeIx peer, Capability capability) const {
-    const std::optional<Profile>& profile = peers_[peer].profile;
+    const std::optional<Profile>& profile = process(peer).profile;
     return capability == Capability::none || (profile && profile->has(capability));
   }
   /// Reachable, or its link was lost a moment ago: it may come back at once, as after a reset. Otherwise the peer is probably
   /// dead, though not yet down.
   bool lately_reachable(NodeIx peer) const {
-    const Peer& known = peers_[peer];
+    const Liveness& known = liveness(peer);
     return up(peer) && (known.linked || turn_.ms() < known.linked_since_ms + kCutOffMs + delay_ms(peer));
   }
   /// It left a question unanswered: nothing depends on it alone for a while.
   void doubt(NodeIx peer) {
-    peers_[peer].doubted_ms = turn_.ms() + kDoubtMs;
+    peers_[peer].liveness.doubted_ms = turn_.ms() + kDoubtMs;
   }
   void answered(NodeIx peer) {
-    peers_[peer].doubted_ms = 0;
+    peers_[peer].liveness.doubted_ms = 0;
   }
   void set_full(NodeIx peer, bool full) {
-    peers_[peer].full = full;
+    peers_[peer].process.full = full;
   }
   /// Peers that are not up.
   std::size_t missing() const;
@@ -239,15 +208,15 @@ class Membership {
 
   /// The peer is known to run with our node list, replicas and ack.
   bool same_list(NodeIx peer) const {
-    return peers_[peer].list_hash == cluster_.list_hash();
+    return process(peer).list_hash == cluster_.list_hash();
   }
   /// The peer has the list in force that is this node's next one.
   bool has_next_list(NodeIx peer) const {
-    return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
+    return cluster_.next() != nullptr && process(peer).list_hash == cluster_.next()->hash();
   }
   /// See ClusterMap.
   bool may_have_joined(NodeIx joining) const {
-    return cluster_.may_have_joined(peers_[joining].was_heard);
+    return cluster_.may_have_joined(was_heard(joining));
   }
   /// See ClusterMap.
   template <typename IsNamed>
@@ -267,8 +236,8 @@ class Membership {
   }
   /// The other version of the mesh protocol that the peer uses; 0: none, or the peer is silent.
   std::uint8_t other_version(NodeIx peer) const {
-    const Peer& known = peers_[peer];
-    return known.other_version_ms != 0 && turn_.ms() < known.other_version_ms + kStrangerMs ? known.other_version : 0;
+    const std::optional<OtherVersion>& other = peers_[peer].other_version;
+    return other && turn_.ms() < other->heard_ms + kStrangerMs ? other->version : 0;
   }
   static std::string name_of(State state);
 
@@ -276,57 +245,54 @@ class Membership {
 
   /// The peer has taken so long for an answer that needs no disk.
   void note_round_trip(NodeIx peer, MonotonicMs ms);
+  /// The shorter one of the last two. 0: not known, or not of another zone.
+  MonotonicMs round_trip_ms(NodeIx peer) const {
+    return peers_[peer].distance.round_trip_ms;
+  }
   /// It is in another zone, and people would notice a round trip to it.
   bool is_distant(NodeIx peer) const {
-    return peers_[peer].round_trip_ms >= kDistantMs;
+    return round_trip_ms(peer) >= kDistantMs;
   }
   /// How much longer an answer of the peer may take than that of a near one: a round trip, and another one after a lost packet.
   MonotonicMs delay_ms(NodeIx peer) const {
-    return is_distant(peer) ? 2 * peers_[peer].round_trip_ms : 0;
+    return is_distant(peer) ? 2 * round_trip_ms(peer) : 0;
   }
   /// Moves the distant ones to the end, and keeps the order otherwise.
   void put_near_first(std::vector<NodeIx>& nodes) const;
 
-  // ---- clocks -------------------------------------------------------------------------------------------------------
-
-  /// How far our wall clock is off the median of all clocks, ours included, in ms; positive when ours is ahead.
-  std::int64_t clock_lead_ms() const;
-  /// "70 s off the median of all nodes".
-  std::string clock_error() const;
-  bool clock_wrong() const {
-    const std::int64_t lead = clock_lead_ms();
-    return lead > kClockOffsetMaxMs || lead < -kClockOffsetMaxMs;
-  }
-  /// The same for a peer's clock, as it sees it: it takes no publishes.
-  bool clock_wrong(NodeIx peer) const;
-  /// The store holds strokes of that origin with times up to `ts`.
-  void holds(const Origin& origin, TimeUs ts);
-  /// Strokes of that origin have arrived whose times are more than a day ahead, up to `ts`.
-  void ahead(const Origin& origin, TimeUs ts);
-  /// Nodes whose strokes have times more than a day ahead.
-  std::vector<StrokesAhead> strokes_ahead() const;
-
  private:
+  /// The only record that forget() keeps.
+  struct History {
+    std::uint32_t session = 0;
+    std::uint32_t process_began = 0;  ///< the session with which the current process began
+    bool was_heard = false;
+  };
+  struct Distance {
+    MonotonicMs round_trip_ms = 0;
+    MonotonicMs last_sample_ms = kRoundTripMaxMs;
+  };
+  struct OtherVersion {
+    std::uint8_t version = 0;  ///< of the mesh protocol
+    MonotonicMs heard_ms = 0;
+    MonotonicMs logged_ms = 0;
+  };
+  struct Peer {
+    History history;
+    Liveness liveness;
+    Process process;
+    Handshake handshake;
+    Distance distance;
+    std::optional<OtherVersion> other_version;
+  };
+
   /// It has answered for so long with this node's list, and has not dialled this node.
   bool is_one_way(NodeIx node, MonotonicMs for_ms) const;
-  void note_accepted(NodeIx node, const Epoch& accepts);
   void begin_epoch(NodeIx node, const Epoch& epoch);
   bool has_uncounted() const {
     return cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_;
   }
-  void note_list(NodeIx node, std::uint64_t list_hash);
-  void note_duplicate(NodeIx node, const PeerDialled& call);
-  void report_duplicate(NodeIx node);
-  void check_superseded();
-  void check_clock();
-  /// The clock that is nearest to `of` among the middle ones, as an offset from ours. There are two for an even number of nodes.
-  std::int64_t middle_clock_ms(std::int64_t of) const;
-  std::uint64_t ahead_ms(TimeUs ts) const;
-
-  struct Furthest {
-    TimeUs ts = 0;
-    MonotonicMs logged_ms = 0;
-  };
+  /// Of the process that is the peer.
+  void note_hello(NodeIx node, const Hello& hello);
 
   Turn& turn_;
   const ClusterMap& cluster_;
@@ -334,19 +300,12 @@ class Membership {
   const Epoch own_epoch_;
   ByPeer<Peer> peers_;
   std::uint64_t sessions_ = 1;
-  Epoch rival_;  ///< the last process that a peer used in this one's place
-  bool superseded_ = false;
+  Rivals rivals_;
   bool is_dialled_by_member_ = false;
-  /// The latest time of each node's strokes, whether the node is on our list or not.
-  std::map<NodeId, Furthest, std::less<>> furthest_;
   std::uint64_t uncounted_list_ = 0;  ///< the hash of the next list at note_uncounted()
   NodeId stranger_;                   ///< the last one; empty: there was none
   MonotonicMs stranger_ms_ = 0;
   MonotonicMs stranger_logged_ms_ = 0;
-  // Every publish needs the lead, and every heartbeat may change it: it is computed when both have happened.
-  mutable std::int64_t clock_lead_ms_ = 0;
-  mutable bool clocks_changed_ = false;
-  bool clock_logged_ = false;  ///< that our clock is wrong
 };
 
 }  // namespace inkmesh::core

@@ -91,7 +91,7 @@ bool Witnesses::report_to(NodeIx node) {
 // ---- the stores of peers --------------------------------------------------------------------------------------------
 
 void Witnesses::on_report(NodeIx peer, const Stored& report) {
-  const Epoch& epoch = membership_.peer(peer).epoch;
+  const Epoch& epoch = membership_.process(peer).epoch;
   const StorePosition& before = witnessed(peer);
   if (before.epoch != epoch || before.commits < report.commits) peers_[peer].unsaved = {epoch, report.commits};
 }
@@ -107,7 +107,7 @@ void Witnesses::on_session(NodeIx peer) {
   // A disk is set back while its node is away, so this is the report that matters.
   save(peer);
   const NodeId& id = cluster_.id(peer);
-  const Epoch& epoch = membership_.peer(peer).epoch;
+  const Epoch& epoch = membership_.process(peer).epoch;
   if (!epoch.empty() && epoch != state_->node(id).epoch)
     peers_[peer].former_epoch = std::exchange(state_.edit(id).epoch, epoch);
 }

@@ -1,6 +1,7 @@
 // The objects that nearly all parts of the core use. They inherit it, so their constructors name only what is special to them.
 #pragma once
 
+#include "core/cluster/clocks.h"
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/interest.h"
 #include "core/cluster/links.h"
@@ -30,6 +31,7 @@ struct Basics {
   ChannelLogs& logs_;
   const Interest& interest_;
   const Membership& membership_;
+  const Clocks& clocks_;
   Links& links_;
   StoreRequests& store_;
   Router& router_;

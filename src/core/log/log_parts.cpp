@@ -6,8 +6,8 @@ LogParts::LogParts(const CoreSettings& given, ClusterParts& nodes, Router& route
     : witnessed(nodes.turn, given.meta),
       logs(nodes.turn, nodes.cluster, deleted, witnessed, make_origin(given.self, given.epoch), given.durability,
            given.limits),
-      basics{nodes.turn,  nodes.cluster, logs,   nodes.interest,     nodes.membership,
-             nodes.links, logs.store(),  router, nodes.client_limits},
+      basics{nodes.turn,   nodes.cluster, logs,         nodes.interest, nodes.membership,
+             nodes.clocks, nodes.links,   logs.store(), router,         nodes.client_limits},
       due(basics, witnessed) {}
 
 void LogParts::tick() {

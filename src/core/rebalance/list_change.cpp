@@ -128,7 +128,7 @@ ListRules ListChange::rules() const {
 }
 
 ContactFacts ListChange::facts_of(NodeIx contact) const {
-  const Membership::Peer& known = membership_.peer(contact);
+  const Membership::Process& known = membership_.process(contact);
   ContactFacts facts;
   if (membership_.up(contact)) facts.link = ContactFacts::Link::unlinked;
   if (membership_.reachable(contact)) facts.link = ContactFacts::Link::reachable;
@@ -137,7 +137,7 @@ ContactFacts ListChange::facts_of(NodeIx contact) const {
   if (!membership_.needs_resync(contact)) facts.store = ContactFacts::Store::intact;
   if (membership_.may_lack_strokes(contact)) facts.store = ContactFacts::Store::gone_back;
   if (peers_[contact].list_hash == cluster_.next()->hash()) facts.stage = peers_[contact].stage;
-  facts.was_heard = known.was_heard;
+  facts.was_heard = membership_.was_heard(contact);
   facts.is_given_up = lost_.has(contact);
   facts.has_agreed_list = known.profile && known.profile->has_agreed_list;
   facts.is_removed = known.profile && known.profile->is_removed;
@@ -180,7 +180,7 @@ void ListChange::end() {
 }
 
 void ListChange::forget(NodeIx peer) {
-  if (peers_[peer].stage == Stage::moved) left_.insert(make_origin(cluster_.id(peer), membership_.peer(peer).epoch));
+  if (peers_[peer].stage == Stage::moved) left_.insert(make_origin(cluster_.id(peer), membership_.process(peer).epoch));
   peers_[peer] = {};
 }
 

@@ -49,7 +49,7 @@ bool PeerCopies::is_spare(NodeIx peer, const ChannelLog& log, const Origin& orig
   for (const NodeIx home : log.homes) {
     if (home == cluster_.self()) break;
     // A home in another zone may be far away.
-    const bool stores = membership_.reachable(home) && !membership_.peer(home).full;
+    const bool stores = membership_.reachable(home) && !membership_.process(home).full;
     if (stores && cluster_.layout().same_zone(home, peer)) quorum.add(home);
   }
   return quorum.is_reached();

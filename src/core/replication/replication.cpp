@@ -133,7 +133,7 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
   // head of an origin that has ended since it sent the strokes: no other node may know of them.
   const auto has_ended = [&] {
     if (from == kFromClient || node_of(origin) != cluster_.id(from)) return false;
-    return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.peer(from).epoch);
+    return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.process(from).epoch);
   };
   const bool is_source = origin_log.is_own() || from == kFromFolder;
   if (!log.self_home && !is_source && !(log.homes.empty() && has_ended())) return;
@@ -319,7 +319,8 @@ bool Replication::resume_offers() {
 
 bool Replication::has_room() const {
   return std::none_of(cluster_.contacts().begin(), cluster_.contacts().end(), [this](NodeIx peer) {
-    return peers_[peer].offers.size() > kWokenOffersMax && membership_.reachable(peer) && !membership_.peer(peer).full;
+    return peers_[peer].offers.size() > kWokenOffersMax && membership_.reachable(peer) &&
+           !membership_.process(peer).full;
   });
 }
 

@@ -157,7 +157,7 @@ std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_sinc
   membership_.put_near_first(order);
   if (late_since_ms == 0) return order;
   const auto doubt = [&](NodeIx node) {
-    const MonotonicMs heard_ms = membership_.peer(node).heard_ms;
+    const MonotonicMs heard_ms = membership_.liveness(node).heard_ms;
     if (heard_ms >= late_since_ms) return 0;
     return turn_.ms() < heard_ms + kHeartbeatMs + kTickMs ? 1 : 2;
   };

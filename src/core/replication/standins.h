@@ -54,8 +54,8 @@ class StandIns : Basics {
 
   /// Likely to store strokes and to confirm them.
   bool is_fit(NodeIx peer) const {
-    const Membership::Peer& known = membership_.peer(peer);
-    return membership_.lately_reachable(peer) && !known.full && turn_.ms() >= known.doubted_ms;
+    return membership_.lately_reachable(peer) && !membership_.process(peer).full &&
+           turn_.ms() >= membership_.liveness(peer).doubted_ms;
   }
   /// One of the nodes has yet to confirm strokes of the channel.
   bool is_due(const std::vector<NodeIx>& nodes, const ChannelLog& log) const;

@@ -434,7 +434,7 @@ void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
   plan_expiry(log, event.oldest_ts);
   RangeSet removes = event.duplicates;
   // While most nodes are away, or this node's clock is wrong, nothing is too old.
-  const bool may_expire = membership_.missing() * 2 < cluster_.size() && !membership_.clock_wrong();
+  const bool may_expire = membership_.missing() * 2 < cluster_.size() && !clocks_.is_wrong();
   if (!may_expire && !event.expired.empty()) plan(expiry_, log, after_ms_ + turn_.scaled(kCompactAgainMs));
   // Without homes nobody knows which nodes have the strokes. Each removes what it finds: twice does no harm.
   const bool removes_for_all = log.homes.empty() || leads(log);

@@ -72,7 +72,7 @@ void RemovalNotices::tell_older_peers() {
   for (auto entry = untold_.begin(); entry != untold_.end();) {
     auto& [peer, untold] = *entry;
     if (!cluster_.is_contact(peer) || reads_notices(peer)) untold.clear();
-    const bool can_catch_up = membership_.fully_connected(peer) && !membership_.peer(peer).full;
+    const bool can_catch_up = membership_.fully_connected(peer) && !membership_.process(peer).full;
     for (std::size_t left = kToldPerTick; can_catch_up && left > 0 && !untold.empty(); --left)
       links_.send(peer, Expunged{std::move(untold.extract(untold.begin()).value())});
     entry = untold.empty() ? untold_.erase(entry) : std::next(entry);

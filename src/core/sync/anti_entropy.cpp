@@ -246,7 +246,8 @@ bool AntiEntropy::enough_vouch() const {
 
 bool AntiEntropy::compared() const {
   // While peers accept another process as this node, they do not answer this one, and may know more.
-  if (needs_resync() || membership_.superseded() || !enough_vouch() || membership_.lists_differ()) return false;
+  if (needs_resync() || membership_.rivals().superseded() || !enough_vouch() || membership_.lists_differ())
+    return false;
   for (const NodeIx node : cluster_.peers()) {
     if (membership_.up(node) && !handed_over(node)) return false;
   }
@@ -257,7 +258,7 @@ bool AntiEntropy::handover_pending() const {
   // While too many nodes are away no peer answers the query of a store that needs a resync.
   if (needs_resync() && !enough_vouch()) return false;
   for (const NodeIx node : cluster_.peers()) {
-    const bool is_silent = turn_.ms() >= membership_.peer(node).heard_ms + kSilentMs;
+    const bool is_silent = turn_.ms() >= membership_.liveness(node).heard_ms + kSilentMs;
     if (membership_.up(node) && !is_silent && !peers_[node].handed_over) return true;
   }
   return false;
@@ -276,7 +277,7 @@ bool AntiEntropy::resync_waits_for(NodeIx peer) const {
   if (!needs_resync()) return false;
   if (cluster_.layout().has(peer)) return !peers_[peer].handed_over_once;
   // A node that seems to be joining may be a member that this store has forgotten. So the resync ends only under a list with that node.
-  return state_.may_lack_strokes() && membership_.peer(peer).was_heard;
+  return state_.may_lack_strokes() && membership_.was_heard(peer);
 }
 
 void AntiEntropy::check_resync() {

@@ -164,7 +164,7 @@ void DiskLosses::tell_all() {
 }
 
 void DiskLosses::on_report(NodeIx peer, const LossReport& report) {
-  lost_processes_[peer] = report.is_lost ? membership_.peer(peer).epoch : Epoch();
+  lost_processes_[peer] = report.is_lost ? membership_.process(peer).epoch : Epoch();
   if (supersedes(report.last, record_)) set_record(report.last);
 }
 

@@ -56,7 +56,7 @@ void Divergence::on_witnessed(NodeIx peer, const StorePosition& position) {
                 " has seen commits of this node that the store lacks: the disk was set back to an "
                 "earlier state, or has lost writes. The node resyncs, and histories may be reported as incomplete "
                 "until then");
-  } else if (membership_.is_rival(position.epoch)) {
+  } else if (membership_.rivals().is_rival(position.epoch)) {
     on_loss(ResyncReason::duplicate_node_id,
             met + ", which was another process: strokes that only that one may have confirmed are fetched");
   } else {

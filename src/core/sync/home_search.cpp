@@ -25,7 +25,7 @@ void HomeSearch::on_list(bool has_moved) {
 }
 
 void HomeSearch::on_query(NodeIx peer, bool needs_resync) {
-  const Epoch epoch = needs_resync ? membership_.peer(peer).epoch : Epoch();
+  const Epoch epoch = needs_resync ? membership_.process(peer).epoch : Epoch();
   if (std::exchange(peers_[peer].refilled, epoch) != epoch && needs_resync) begin(peer);
 }
 

@@ -1,4 +1,4 @@
-// Which process counts as a peer, and which nodes' strokes have times far ahead.
+// Which process counts as a peer, and when its sessions begin.
 #include "core/cluster/membership.h"
 
 #include <gtest/gtest.h>
@@ -35,18 +35,18 @@ struct MembershipTest : testing::Test {
   Epoch heard(MonotonicMs ms, const Epoch& epoch) {
     at(ms);
     const bool is_peer = membership.heard(you, epoch);
-    EXPECT_EQ(is_peer, membership.peer(you).epoch == epoch);
-    return membership.peer(you).epoch;
+    EXPECT_EQ(is_peer, membership.process(you).epoch == epoch);
+    return membership.process(you).epoch;
   }
   Epoch dialled(MonotonicMs ms, const Epoch& epoch) {
     at(ms);
     membership.note_call(you, {{"you", epoch, cluster.list_hash()}, {}, true});
-    return membership.peer(you).epoch;
+    return membership.process(you).epoch;
   }
   Epoch answered(MonotonicMs ms, const Epoch& epoch, const Profile& profile = {}) {
     at(ms);
     membership.note_answer(you, {"you", epoch, cluster.list_hash(), "mmmmmmmm", false, {}, profile});
-    return membership.peer(you).epoch;
+    return membership.process(you).epoch;
   }
   std::size_t probes() const {
     return static_cast<std::size_t>(std::count_if(effects.begin(), effects.end(), [](const Effect& effect) {
@@ -135,52 +135,6 @@ TEST_F(MembershipTest, ASessionKnowsWhenThePeersProcessBegan) {
   membership.note_disconnected(you);
   answered(1020, kNew);
   EXPECT_LT(learned, membership.process_began(you));
-}
-
-struct StrokesAheadTest : MembershipTest {
-  static constexpr TimeUs kHourUs = TimeUs{3'600} * 1'000'000;
-  TimeUs wall_us = 1000 * kHourUs;
-
-  void at(MonotonicMs ms) {
-    effects.clear();
-    turn.begin(Now{ms, wall_us}, effects);
-  }
-  std::size_t logged() const {
-    return effects.size();
-  }
-  std::string ahead() const {
-    std::string text;
-    for (const StrokesAhead& each : membership.strokes_ahead())
-      text += each.node + " " + std::to_string(each.ahead_ms / 3'600'000) + " ";
-    return text;
-  }
-};
-
-TEST_F(StrokesAheadTest, EachNodeIsLoggedForItself) {
-  at(1000);
-  membership.ahead("you~aaaaaaaa", wall_us + 100 * kHourUs);
-  EXPECT_EQ(logged(), 1U);
-  membership.ahead("them~aaaaaaaa", wall_us + 50 * kHourUs);
-  EXPECT_EQ(logged(), 2U);
-  membership.ahead("you~bbbbbbbb", wall_us + 200 * kHourUs);
-  membership.ahead("them~aaaaaaaa", wall_us + 30 * kHourUs);
-  EXPECT_EQ(logged(), 2U) << "once a minute";
-  EXPECT_EQ(ahead(), "them 50 you 200 ");
-  at(61'000);
-  membership.ahead("you~aaaaaaaa", wall_us + 100 * kHourUs);
-  EXPECT_EQ(logged(), 1U);
-}
-
-TEST_F(StrokesAheadTest, OfManyNodesThoseWithTheLatestTimesAreKept) {
-  at(1000);
-  membership.holds("far~aaaaaaaa", wall_us + 500 * kHourUs);
-  for (std::size_t i = 0; i < kFurthestMax; ++i)
-    membership.holds(make_origin("n" + std::to_string(i), "aaaaaaaa"), wall_us + (100 + i % 2) * kHourUs);
-  membership.ahead("further~aaaaaaaa", wall_us + 600 * kHourUs);
-  membership.ahead("near~aaaaaaaa", wall_us + 90 * kHourUs);
-  EXPECT_EQ(membership.strokes_ahead().size(), kFurthestMax);
-  EXPECT_EQ(ahead().substr(0, 20), "far 500 further 600 ");
-  EXPECT_EQ(ahead().find("near"), std::string::npos);
 }
 
 }  // namespace
