@@ -53,9 +53,14 @@ start, the cluster file and a log per node.
   inkmesh dev --nodes 5 --port 9001 --data /tmp/five --replicas 3
   inkmesh dev --tokens
   inkmesh dev --sign-in
+  inkmesh dev --network
 
 To see how the cluster handles failures, open the address ending in /mesh: it shows what the nodes send each other, and
 has buttons that kill a node, cut it off from the others and start it again. Ctrl-C stops all nodes.
+
+Only this machine can connect, unless you add --network. Then anyone who reaches it can read and change the drawings
+whose names they know, or with --tokens or --sign-in, those for which they have a link. Administration needs a token,
+and the buttons and the ports between the nodes stay on this machine.
 )";
 
 inline constexpr const char* kInitHelp = R"(Write the files and keys of a new cluster, or add servers

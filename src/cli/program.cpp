@@ -174,6 +174,10 @@ void describe_dev(CLI::App& command, DevArguments& arguments) {
   command.add_flag("--tokens", arguments.tokens, "Clients need a token; print links for writers and for readers");
   command.add_flag("--sign-in", arguments.sign_in,
                    "People sign in and share their boards by links; print an invitation");
+  CLI::Option* const network =
+      command.add_flag("--network", arguments.network, "Let other devices join, such as a phone; print the address");
+  add(command, "--advertise", arguments.advertise, "With --network: this machine's address for them [detected]", "HOST")
+      ->needs(network);
   add(command, "--log-level", arguments.log_level, "trace, debug, info, warning or error", "LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warning", "error"}))
       ->capture_default_str();

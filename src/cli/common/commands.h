@@ -38,8 +38,10 @@ struct DevArguments {
   std::string durability = "sync";
   std::string map_size = "64GiB";
   std::string log_level = "info";
-  bool tokens = false;   ///< clients need a token
-  bool sign_in = false;  ///< the same, and people sign in
+  bool tokens = false;    ///< clients need a token
+  bool sign_in = false;   ///< the same, and people sign in
+  bool network = false;   ///< clients may be on other machines
+  std::string advertise;  ///< with `network`: the host at which they find this machine; empty: detected
 };
 
 struct CheckArguments {

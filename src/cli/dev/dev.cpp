@@ -35,6 +35,7 @@
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "cli/dev/dev_controls.h"
+#include "cli/dev/dev_network.h"
 #include "cli/dev/dev_tokens.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
@@ -62,6 +63,11 @@ unsigned check_ports(unsigned first, unsigned nodes, const char* option) {
 ServiceAddress loopback(unsigned port) {
   const Address address{kLoopback, static_cast<std::uint16_t>(port)};
   return {address, address};
+}
+
+/// Where programs on this machine reach the node, whatever it advertises.
+Address local_client_address(const NodeSettings& node) {
+  return {kLoopback, node.client.listen.port};
 }
 
 bool is_free(const Address& address) {
@@ -120,12 +126,21 @@ ClusterConfig plan_cluster(const DevArguments& arguments) {
   cluster.storage.durability = arguments.durability == "async" ? Durability::async : Durability::sync;
   // A load balancer on this machine is not one busy client.
   cluster.trusted_proxies = {kLoopback, "::1"};
-  if (arguments.tokens || arguments.sign_in)
+  const bool needs_tokens = arguments.tokens || arguments.sign_in;
+  if (needs_tokens || arguments.network) {
     cluster.auth = dev_auth(arguments.folder + "/token.secret", arguments.sign_in);
+    // Without `auth`, everybody on the network would be an administrator.
+    if (!needs_tokens) cluster.auth->anonymous.add("*", Right::write);
+  }
   for (unsigned i = 0; i < nodes; ++i) {
     ServiceAddress client = loopback(port + i);
     // Programs that are given `localhost` may try ::1 first.
     client.listen.host = "localhost";
+    if (arguments.network) {
+      // Not IPv6, whose addresses are often reachable from the internet.
+      client.listen.host = "0.0.0.0";
+      client.advertise.host = arguments.advertise;
+    }
     cluster.nodes.push_back({"ws" + std::to_string(i + 1), client, loopback(gossip + i), loopback(mesh + i)});
   }
   // Reading it back applies the rules for cluster files.
@@ -137,7 +152,8 @@ std::vector<std::string> ports_in_use(const ClusterConfig& cluster) {
   for (const NodeSettings& node : cluster.nodes) {
     for (const auto& [endpoint, role] :
          {std::pair(&node.client, " client)"), std::pair(&node.gossip, " gossip)"), std::pair(&node.mesh, " mesh)")}) {
-      if (!is_free(endpoint->advertise)) used.push_back(format_address(endpoint->advertise) + " (" + node.id + role);
+      const Address& address = config::is_wildcard(endpoint->listen) ? endpoint->listen : endpoint->advertise;
+      if (!is_free(address)) used.push_back(format_address(address) + " (" + node.id + role);
     }
   }
   return used;
@@ -290,7 +306,7 @@ struct DevNode {
 /// True if the node takes clients; else `reason` says why not.
 bool is_ready(const DevNode& node, std::string& reason) {
   try {
-    const HttpAnswer answer = http_get(node.settings.client.advertise, "/readyz", kReadyTimeout);
+    const HttpAnswer answer = http_get(local_client_address(node.settings), "/readyz", kReadyTimeout);
     reason = answer.body;
     return answer.status == 200;
   } catch (const std::runtime_error& error) {
@@ -328,15 +344,7 @@ class Supervisor {
       std::cout << "No node has started." << std::endl;
       return kFailed;
     }
-    const std::string address = "http://" + format_address(cluster_.nodes.front().client.advertise);
-    if (cluster_.auth) {
-      std::cout << token_links(*cluster_.auth, address);
-    } else {
-      std::cout << "Your boards, pads and texts, and new ones:\n  " << address
-                << "/boards\nA text to write together, beside the whiteboard:\n  " << address
-                << "/text\nThe cluster page shows what the nodes do, and has buttons to stop them:\n  " << address
-                << "/mesh\n";
-    }
+    print_links();
     const auto ready = std::count_if(nodes_.begin(), nodes_.end(), [](const DevNode& node) { return node.ready; });
     std::cout << ready << " of " << counted(nodes_.size(), "node") << " ready. Ctrl-C stops them." << std::endl;
     while (!signals_.wait(milliseconds(60'000)))
@@ -477,10 +485,31 @@ class Supervisor {
     }
   }
 
+  bool needs_tokens() const {
+    return cluster_.auth && cluster_.auth->anonymous.none();
+  }
+
+  void print_links() const {
+    const NodeSettings& first = cluster_.nodes.front();
+    const std::string address = "http://" + format_address(first.client.advertise);
+    // The buttons work only for a page at a loopback address.
+    const std::string local = "http://" + format_address(local_client_address(first));
+    const std::string mesh = "The cluster page shows what the nodes do, and has buttons to stop them:\n  " +
+                             (cluster_.auth ? admin_link(*cluster_.auth, local) : local + "/mesh") + "\n";
+    if (needs_tokens()) {
+      std::cout << token_links(*cluster_.auth, address, mesh);
+    } else {
+      std::cout << "Your boards, pads and texts, and new ones:\n  " << address
+                << "/boards\nA text to write together, beside the whiteboard:\n  " << address << "/text\n"
+                << mesh;
+    }
+    if (config::is_wildcard(first.client.listen)) std::cout << network_notice(cluster_, local_network_addresses());
+  }
+
   void print_table() const {
     // Without a token, nobody gets to see a board.
-    const std::string page = cluster_.auth ? "" : "/?board=demo";
-    Table table({{"NODE"}, {"PID", true}, {cluster_.auth ? "ADDRESS" : "WHITEBOARD"}, {"LOG"}});
+    const std::string page = needs_tokens() ? "" : "/?board=demo";
+    Table table({{"NODE"}, {"PID", true}, {needs_tokens() ? "ADDRESS" : "WHITEBOARD"}, {"LOG"}});
     for (const DevNode& node : nodes_) {
       table.add({node.settings.id, std::to_string(node.process.pid()),
                  "http://" + format_address(node.settings.client.advertise) + page, node.log_path});
@@ -588,6 +617,7 @@ int run_dev(const DevArguments& given) {
   if (arguments.folder.find_first_of("{}\n") != std::string::npos) {
     throw UsageError("--data " + given.folder + ": expected a path without braces and line ends");
   }
+  if (arguments.network) arguments.advertise = host_to_advertise(arguments.advertise, local_network_addresses());
   const ClusterConfig cluster = plan_cluster(arguments);
   const Descriptor lock = lock_folder(arguments.folder);
   if (const auto used = ports_in_use(cluster); !used.empty()) {

@@ -14,7 +14,8 @@
 namespace inkmesh::cli {
 
 /// The cluster file for nodes ws1, ws2, … on loopback, with their data in `arguments.folder`. Throws UsageError or
-/// ConfigError if the arguments do not fit together.
+/// ConfigError if the arguments do not fit together. With `arguments.network`, which needs `arguments.advertise`, the client
+/// ports are open to the network.
 ClusterConfig plan_cluster(const DevArguments& arguments);
 
 /// Addresses of the cluster that other processes use: "127.0.0.1:8081 (ws1 client)".

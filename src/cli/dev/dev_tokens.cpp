@@ -59,11 +59,14 @@ void make_secret(const std::string& path) {
     throw std::runtime_error(path + ": cannot be written: " + std::strerror(errno));
 }
 
-std::string token_links(const AuthSettings& auth, const std::string& address) {
+std::string admin_link(const AuthSettings& auth, const std::string& address) {
+  const TokenKeySettings& key = auth.keys.front();
+  return address + "/mesh#token=" + token_for(key, access::read_secret(key.file), "admin");
+}
+
+std::string token_links(const AuthSettings& auth, const std::string& address, const std::string& mesh) {
   const TokenKeySettings& key = auth.keys.front();
   const std::string secret = access::read_secret(key.file);
-  const std::string mesh = "The cluster page shows what the nodes do, and has buttons to stop them:\n  " + address +
-                           "/mesh#token=" + token_for(key, secret, "admin") + '\n';
   if (auth.sign_in) {
     return "Sign in as a teacher, make a board, and share it:\n  " + address +
            "/boards#sign-in=" + access::sign_invitation(access::TokenChecker(auth), "Teacher", wall_s()).text + '\n' +

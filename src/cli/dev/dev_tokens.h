@@ -13,8 +13,11 @@ AuthSettings dev_auth(const std::string& secret_file, bool signs_in);
 /// Writes a new secret, unless the file has one. So the tokens of an earlier start stay valid. Throws std::runtime_error.
 void make_secret(const std::string& path);
 
-/// An invitation, or links for people who draw and who look, and one for the cluster page, as text for the terminal. `address`: of a node,
-/// such as `http://127.0.0.1:8081`. Throws std::runtime_error.
-std::string token_links(const AuthSettings& auth, const std::string& address);
+/// The link to the cluster page of the node at `address`, with an admin token. Throws std::runtime_error.
+std::string admin_link(const AuthSettings& auth, const std::string& address);
+
+/// An invitation, or links for people who draw and who look, as text for the terminal. `address`: of a node, such as
+/// `http://127.0.0.1:8081`. `mesh`: the lines about the cluster page. Throws std::runtime_error.
+std::string token_links(const AuthSettings& auth, const std::string& address, const std::string& mesh);
 
 }  // namespace inkmesh::cli
