@@ -16,6 +16,7 @@ set_tests_properties(package.make PROPERTIES
 inkmesh_js_test(package.debian package.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.rolling rolling.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.container container.test.mjs LABELS package e2e)
+inkmesh_js_test(package.compose_files compose_files.test.mjs LABELS package e2e FIXTURES e2e_packages)
 inkmesh_js_test(package.docs docs.test.mjs LABELS package e2e)
 
 # The training of scripts/package, for a moment. Its load generator is not part of the ordinary build.
