@@ -110,7 +110,8 @@ def includes(text):
 
 def project_headers(text: str) -> list[str]:
     """The paths of the project's own headers that a text includes. The compiler finds them in angle brackets, too."""
-    return [name[1:-1] for name in includes(text) if name.startswith('"') or name[1:].partition('/')[0] in PROJECT_FOLDERS]
+    names = [name for name in includes(text) if name != '<net/if.h>']  # the C library also has a folder `net`
+    return [name[1:-1] for name in names if name.startswith('"') or name[1:].partition('/')[0] in PROJECT_FOLDERS]
 
 
 def allowed_in(folder: str) -> set[str]:
