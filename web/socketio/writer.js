@@ -192,6 +192,8 @@ export class Writer {
     this.#isRefused = !isTemporary(code);
     this.#pacer.wait(this.#isRefused ? REFUSED_MS : retryMs);
     this.#startAgain();
+    // The pacer keeps the rate of `welcome`, so a reload of the node has lowered it. Only a new connection learns the new rate.
+    if (code === 'rate_limited') this.#connection.failOver();
     const { channel, report } = this.#settings;
     if (this.#isRefused && !wasRefused)
       report(`the nodes refuse events for the channel ${channel}`, new InkmeshError(code, message));

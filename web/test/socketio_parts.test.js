@@ -76,6 +76,22 @@ test('a writer without a node keeps 64 MiB, and reports once that it drops more'
   assert.equal(reports.length, 1);
 });
 
+test('a writer reconnects when the node has lowered its rate, but not for other refusals', async () => {
+  for (const [code, expected] of [
+    ['rate_limited', 1],
+    ['unavailable', 0],
+  ]) {
+    let failovers = 0;
+    const answer = await new Promise((published) => {
+      const client = { _request: (_, answered) => published(answered) };
+      const connection = { on() {}, client, limits: { publish_per_s: 2_000 }, failOver: () => ++failovers };
+      new Writer(connection, { report: assert.fail }, assert.fail).write('event');
+    });
+    answer({ type: 'error', code, message: 'later', retry_ms: MINUTE });
+    assert.equal(failovers, expected, code);
+  }
+});
+
 test('a part waits for a predecessor that a node has refused', () => {
   const { got, take } = reading({ x: 6 });
   take(['x', 7], 8, ['x', 6], '8\n', { pending: 1 });
