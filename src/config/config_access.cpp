@@ -8,6 +8,7 @@
 #include "base/board_name.h"
 #include "base/cluster_config.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 
 namespace inkmesh::config {
 namespace {
@@ -167,15 +168,16 @@ void check_sign_in(const ClusterConfig& config, Mistakes& mistakes) {
                         "missing: auth.sign_in.user_header counts only in requests from these addresses, so nobody "
                         "could sign in. Expected the address of the proxy that sets the header"});
   }
-  const auto for_lists = std::find_if(config.keep.begin(), config.keep.end(), [](const KeepRule& rule) {
-    return matches(rule.channels, std::string(board::kListPrefix) + '*');
-  });
-  if (for_lists != config.keep.end() &&
-      (for_lists->days != 0 || for_lists->strokes != 0 || for_lists->idle_days != 0)) {
-    mistakes.push_back({0, "keep",
-                        "the rule for " + for_lists->channels +
-                            " would also delete people's lists of their boards. Put this rule before it: "
-                            "{channels: \"boards:*\", history_days: 0}"});
+  for (const KeepRule& rule : config.keep) {
+    const bool is_for_all_lists = matches(rule.channels, std::string(board::kListPrefix) + '*');
+    const bool removes = rule.days != 0 || rule.strokes != 0 || rule.idle_days != 0;
+    if (removes && (is_for_all_lists || starts_with(rule.channels, board::kListPrefix))) {
+      mistakes.push_back({0, "keep",
+                          "the rule for " + rule.channels +
+                              " would also delete people's lists of their boards. Put this rule before it: "
+                              "{channels: \"boards:*\", history_days: 0}"});
+    }
+    if (is_for_all_lists) break;  // the first matching rule applies
   }
 }
 

@@ -221,10 +221,16 @@ TEST(ConfigYaml, SignInNeedsASecretAndSettingsThatLetItWork) {
            {"{key: s, user_header: \"X-User:\"}", "expected the name of a header"},
            {"{key: s, user_header: X-User}", "trusted_proxies: missing"},
            {"{key: s}\nkeep: [{channels: \"*\", idle_days: 400}]", "would also delete people's lists"},
+           {"{key: s}\nkeep: [{channels: \"boards:a*\", days: 9}]", "boards:a* would also delete people's lists"},
+           {"{key: s}\nkeep: [{channels: \"boards:0123456789abcdef\", strokes: 9}]", "would also delete"},
+           {"{key: s}\nkeep: [{channels: \"boards:a*\", history_days: 0}, {channels: \"b*\", days: 9}]",
+            "b* would also delete"},
        })
     EXPECT_THAT(mistakes_in(with(sign_in)), HasSubstr(error)) << sign_in;
   EXPECT_NO_THROW(
       parse(with("{key: s}\nkeep: [{channels: \"boards:*\", history_days: 0}, {channels: \"*\", days: 9}]")));
+  EXPECT_NO_THROW(parse(with("{key: s}\nkeep: [{channels: \"boards_*\", days: 9}]")));
+  EXPECT_NO_THROW(parse(kOneNode + "keep: [{channels: \"boards:a*\", days: 9}]"));
 }
 
 TEST(ConfigYaml, TheNameOrAddressOfABoardStandsForItsChannel) {
