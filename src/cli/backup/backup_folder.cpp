@@ -226,11 +226,17 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
 }
 
 std::string BackupFolder::explain(const store::StoreError& error) const {
+  const bool is_damaged = dynamic_cast<const store::FileDamaged*>(&error) != nullptr;
+  if (is_damaged && !has_header()) {
+    return data_path() +
+           " holds no backup: either the first run was interrupted, or the file was emptied later. Move the folder "
+           "aside, and back up again. If the cluster is lost, use an older generation";
+  }
   const std::string text = printable(error.what());
   const std::string remedy =
-      ". Check the disk, and back up into a new folder. If the cluster is lost, use an older generation" +
-      std::string(has_header() ? ", or let `inkmesh restore` save what is intact" : "");
-  if (dynamic_cast<const store::FileDamaged*>(&error) != nullptr) return data_path() + " is " + text + remedy;
+      ". Check the disk, and back up into a new folder. If the cluster is lost, use an older generation, or let "
+      "`inkmesh restore` save what is intact";
+  if (is_damaged) return data_path() + " is " + text + remedy;
   return without_remedy(text, path_) + (store::is_marked_damaged(path_) ? remedy : "");
 }
 

@@ -208,6 +208,18 @@ describe('with one node', () => {
     assert.doesNotMatch((await exits(4, ['backup', '--check', folder])).stderr, /inkmesh restore/);
   });
 
+  it('a file without a header or a hint, as an interrupted first run of 0.4.0 leaves it, is not called damaged', async () => {
+    for (const bytes of [0, 4096]) {
+      const folder = await copyOfEarlier();
+      await truncate(path.join(folder, 'data.mdb'), bytes);
+      for (const [code, words] of [[1, ['backup', node.http, folder]], [4, ['backup', '--check', folder]], [1, ['export', folder, 'first']]]) {
+        const { stderr } = await exits(code, words);
+        assert.match(stderr, /holds no backup: either the first run was interrupted.*Move the folder aside/);
+        assert.doesNotMatch(stderr, /damaged|Check the disk/);
+      }
+    }
+  });
+
   it(
     "another user's backup is refused",
     { skip: process.getuid() !== 0 && 'only root can change the owner' },
