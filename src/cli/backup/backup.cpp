@@ -120,20 +120,8 @@ class BackupCommand {
         "needs a new folder: name another one, or move this one aside after the restore");
   }
 
-  /// A node of release 0.4.0 knows of no loss, and refuses the question. Any other failure recurs with the next call.
-  TimeUs earlier_disk_loss() const {
-    try {
-      return unresolved_disk_loss(call_);
-    } catch (const std::runtime_error&) {
-      return 0;
-    }
-  }
-
   int update(store::Store& store, const BackupAnswer& cluster) {
-    if (manifest_.cluster == 0) {
-      require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
-      manifest_.after_loss_us = earlier_disk_loss();
-    }
+    if (manifest_.cluster == 0) require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
     manifest_.cluster = cluster.cluster;
     manifest_.began_us = wall_us();
     const std::uint64_t began_monotonic_us = monotonic_us();
@@ -143,7 +131,11 @@ class BackupCommand {
     const CopyReport report = BackupCopier(call_, store, manifest_, show_).run(pause);
     const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show_).run();
     Manifest finished = manifest_;
-    if (report.is_complete) finished.complete_us = finished.began_us;
+    if (report.is_complete) {
+      // Not asked earlier, because nodes notice a loss only at the end of their resync.
+      if (finished.complete_us == 0) finished.after_loss_us = disk_loss_before_backup(call_);
+      finished.complete_us = finished.began_us;
+    }
     require_written(store.put_meta({finished.entry()}));
     manifest_ = finished;
     const bool is_purged = purge(store);

@@ -65,6 +65,7 @@ class HttpCall {
       // During an upgrade, a balancer may choose a node that does not know the route.
       const bool may_pass = is_busy(http) || (http.status == 404 && !http.message().empty() && may_be_right());
       if (may_pass) throw ListingUnavailable(refusal);
+      if (http.status == 400) throw UnknownQuestion(refusal);
       throw std::runtime_error(refusal);
     }
     std::optional<BackupAnswer> answer = wire::decode_backup_answer(http.body);

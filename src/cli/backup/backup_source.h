@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,11 @@ namespace inkmesh::cli {
 
 /// Throws std::runtime_error if the cluster gives no answer.
 using CallCluster = std::function<BackupAnswer(const BackupRequest&)>;
+
+/// The node that has taken the request cannot read it, usually because its release is older.
+struct UnknownQuestion : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
 
 /// Sends POST /backup. Once the cluster has answered, failed requests are repeated for a minute. All answers are of one cluster.
 /// `console` must outlive the function.

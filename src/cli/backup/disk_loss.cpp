@@ -9,15 +9,40 @@
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli {
+namespace {
 
-TimeUs resolve_disk_loss(const CallCluster& call, TimeUs since_us) {
-  TimeUs latest_us = 0;
+/// Nothing: no node answers. `resolves_us`: see LogsGiven::resolves_loss_us.
+std::optional<TimeUs> ask_for_disk_loss(const CallCluster& call, TimeUs resolves_us) {
+  std::optional<TimeUs> latest_us;
   for (const auto& [node, quality] : call({}).nodes) {
     if (quality == SurveyAnswer::Quality::none) continue;
-    if (const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, since_us}))
-      latest_us = std::max(latest_us, answer->page.unresolved_loss_us);
+    if (const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, resolves_us}))
+      latest_us = std::max(latest_us.value_or(0), answer->page.unresolved_loss_us);
   }
   return latest_us;
+}
+
+TimeUs answered_loss(std::optional<TimeUs> loss_us) {
+  if (!loss_us) throw std::runtime_error("no node has answered whether disks were lost. See `inkmesh status`");
+  return *loss_us;
+}
+
+}  // namespace
+
+TimeUs resolve_disk_loss(const CallCluster& call, TimeUs since_us) {
+  return answered_loss(ask_for_disk_loss(call, since_us));
+}
+
+std::optional<TimeUs> unresolved_disk_loss(const CallCluster& call) {
+  return ask_for_disk_loss(call, 0);
+}
+
+TimeUs disk_loss_before_backup(const CallCluster& call) {
+  try {
+    return answered_loss(unresolved_disk_loss(call));
+  } catch (const UnknownQuestion&) {
+    return 0;
+  }
 }
 
 int run_give_up_any(const GiveUpArguments& arguments) {
@@ -26,7 +51,7 @@ int run_give_up_any(const GiveUpArguments& arguments) {
   if (!arguments.disk_loss) return run_give_up(arguments);
   Console console("give-up");
   const CallCluster call = call_over_http(arguments.url, token_for(arguments.url, arguments.token, {}), console);
-  const TimeUs since_us = unresolved_disk_loss(call);
+  const TimeUs since_us = answered_loss(unresolved_disk_loss(call));
   if (since_us == 0) {
     std::cout << "No node that answers warns of lost disks.\n";
     return kOk;

@@ -25,7 +25,7 @@ struct Manifest {
   // Losses stay here until a run has reported them at its end, so a run that is interrupted does not hide them.
   std::uint64_t unreported_lost = 0;  ///< a part of `lost`
   std::set<NodeId> reset = {};        ///< nodes whose stores are not those that earlier runs have read
-  /// DiskLoss::since_us of a loss that came before the first run, so that this backup cannot have the missing strokes. 0: none.
+  /// DiskLoss::since_us of a loss that came before the first complete run, so that this backup may lack the same strokes. 0: none.
   TimeUs after_loss_us = 0;
 
   MetaEntry entry() const;

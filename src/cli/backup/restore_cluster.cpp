@@ -126,12 +126,13 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
 /// A successful `restore` ends the warning about lost disks, but only about a loss that the nodes had noticed before it began.
 int restore_and_resolve(const CallCluster& call, const StoppedStore& folder, const std::function<int()>& restore,
                         Console& console) {
-  for (TimeUs loss_us = unresolved_disk_loss(call);;) {
+  // Nodes that are still starting do not answer. Their loss then counts as one that they notice during the restore.
+  for (TimeUs loss_us = unresolved_disk_loss(call).value_or(0);;) {
     if (const int code = restore(); code != kOk) return code;
     if (loss_us != 0 && folder.manifest() && folder.manifest()->after_loss_us == loss_us) {
       console.warn(
-          "STROKES MAY STILL BE MISSING, because this backup was begun after the disks were lost. Restore a generation "
-          "from before the loss");
+          "STROKES MAY STILL BE MISSING, because no run of this backup was complete before the disks were lost. "
+          "Restore a generation from before the loss");
       return kCannotTell;
     }
     const TimeUs left_us = resolve_disk_loss(call, loss_us);

@@ -5,7 +5,7 @@ import { cp, mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { releases, unpack } from '../../compat/released.mjs';
-import { destroyDisks, exits, startAll } from '../support/backups.mjs';
+import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
 import { inkmesh } from '../support/cluster.mjs';
 import { followFeed } from '../support/listings.mjs';
 import { asAdmin, contentsOf, dataIn, draw, startCluster } from '../support/merges.mjs';
@@ -80,11 +80,15 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
   it('is not the only way to end the warning about lost disks', async (test) => {
     const cluster = await startCluster(test);
     await destroyDisks(cluster.nodes.slice(0, 2));
+    // This backup begins before any node can have noticed the loss.
+    const early = path.join(cluster.folder, 'early');
+    await exits(5, ['backup', cluster.nodes[2].http, early], { ...SHORT_RETRIES, INKMESH_TOKEN: cluster.adminToken });
     await startAll(cluster);
     await asAdmin(cluster, 2, 'give-up', cluster.nodes[0].http, '--disk-loss');
     await expectWarning(cluster, true);
     await draw(cluster.nodes[0], 'plan', 'since');
-    assert.match((await restore(cluster, 5, await backUp(cluster))).stderr, /was begun after the disks were lost/);
+    for (const folder of [await backUp(cluster, 'early'), await backUp(cluster)])
+      assert.match((await restore(cluster, 5, folder)).stderr, /no run of this backup was complete before the disks were lost/);
     await expectWarning(cluster, true);
     await asAdmin(cluster, 0, 'give-up', cluster.nodes[0].http, '--disk-loss', '--yes');
     await expectWarning(cluster, false);

@@ -91,7 +91,7 @@ export async function takeWayOut(site, list, { cancels }) {
 
   for (const archive of site.archives) {
     const { code, output } = await command(site, 'restore', archive.folder, url, '--yes');
-    assert.ok(code === 0 || !archive.wasComplete || /has no drawings|begun after the disks were lost/.test(output), output);
+    assert.ok(code === 0 || !archive.wasComplete || /has no drawings|complete before the disks were lost/.test(output), output);
   }
   await requireAll(site, list, 'stores', 'archives');
   site.requireNoCrash();
