@@ -138,7 +138,8 @@ All nodes refuse these tokens, and close their connections within a second. Toke
 ended are valid. --until says when the last of the revoked tokens expires: one that lasts longer is valid again then. The
 command needs a token with the right admin on *. A revocation cannot be undone.
 
-With auth.sign_in, --user needs no --until, and also ends the links that the person has made. Her boards stay.
+With auth.sign_in, --user needs no --until, and also ends the links that the person has made. Her boards stay. With
+single sign-on, lock her out at the proxy first, or her browser signs in again.
 
   inkmesh revoke --user ann
   inkmesh revoke http://127.0.0.1:8081 --user ann --until 1h

@@ -50,17 +50,36 @@ void require_answer(const std::string& url) {
   if (status != 200) throw std::runtime_error(url + " answers with HTTP " + std::to_string(status));
 }
 
+/// A revocation ends only the tokens that exist, and a proxy that still knows the person gets her a new one.
+void warn_of_single_sign_on(const RevokeArguments& arguments) {
+  const HttpAnswer answer = http_get(parse_url(arguments.url), "/access", kRevokeTimeout, arguments.token);
+  if (answer.status == 404) return;  // releases up to 0.4.0 sign nobody in
+  if (answer.status != 200) throw std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+  if (const auto told = slice_object(answer.body); !told || told->text("sign_in") != "proxy") return;
+  std::cerr << "Warning: with single sign-on, a browser signs in again by itself while the proxy accepts its cookie. "
+               "To prevent that, see 'Lock somebody out' in docs/operating/whiteboard.md.\n";
+}
+
 /// Nodes have no table of users, so an empty list of boards is the only sign of a mistyped name.
 void warn_if_unknown(const RevokeArguments& arguments) {
   const std::string list = "/channels/" + access::list_of(arguments.user) + "/strokes";
+  const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
+  const auto page = slice_object(answer.body);
+  if (answer.status != 200 || !page)
+    throw std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+  if (page->raw("strokes") != "[]") return;
+  std::cerr << "Warning: nobody named " << printable_json(json_string(arguments.user)) << " has any boards"
+            << (page->flag("complete") ? "" : ", as far as the nodes that answer know")
+            << ". If the name is mistyped, repeat the command: capital letters count.\n";
+}
+
+/// Runs a check whose failure does not fail the command.
+void check_afterwards(const char* subject, void (*check)(const RevokeArguments&), const RevokeArguments& arguments) {
   try {
-    const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
-    const auto page = slice_object(answer.body);
-    if (answer.status != 200 || !page || page->raw("strokes") != "[]") return;
-    std::cerr << "Warning: nobody named " << printable_json(json_string(arguments.user))
-              << " has any boards. If the name is mistyped, repeat the command: capital letters count.\n";
+    check(arguments);
   } catch (const std::runtime_error& error) {
-    std::cerr << "Warning: the revocation is in force, but the name could not be checked: " << error.what() << '\n';
+    std::cerr << "Warning: the revocation is in force, but " << subject << " could not be checked: " << error.what()
+              << '\n';
   }
 }
 
@@ -76,7 +95,7 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
       throw UsageError(kUntilRequired);
     std::string reason = refusal_of(answer, arguments.url, "revoke tokens",
                                     "this token may not revoke tokens: it needs the right admin on *");
-    if (answer.status == 503) reason += ". The revocation may still take effect: repeat the command to be sure";
+    if (answer.status >= 500) reason += ". The revocation may still take effect: repeat the command to be sure";
     throw std::runtime_error(reason);
   }
 }
@@ -113,7 +132,8 @@ int run_revoke(const RevokeArguments& given) {
               << (of_user ? "of the user " : "with the id ") << printable_json(json_string(name))
               << (arguments.all ? "" : " that were issued before " + before) << ".\n";
   }
-  if (arguments.until.empty()) warn_if_unknown(arguments);
+  if (of_user) check_afterwards("the kind of sign-in", warn_of_single_sign_on, arguments);
+  if (arguments.until.empty()) check_afterwards("the name", warn_if_unknown, arguments);
   return kOk;
 }
 

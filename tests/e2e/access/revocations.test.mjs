@@ -101,6 +101,8 @@ it('the command ends all links of a drawing, and a link that is made afterwards 
   assert.equal(JSON.parse(done.stdout).jti, 'links:7');
   for (const old of links) assert.equal(await takes(ws2, old), false);
   assert.equal(await takes(ws2, fresh), true);
+  const { code, stderr } = await command('--user', 'gus', '--until', '1h');
+  assert.deepEqual({ code, stderr }, { code: 0, stderr: '' }, 'without single sign-on, there is no warning');
   assert.equal((await command('--until', '1h')).code, 2);
   assert.match((await command('--user', 'ann', '--until', '2020-01-01')).stderr, /until is in the past/);
 });

@@ -80,7 +80,7 @@ it('revoking a person ends her devices and links, also at a node that was down, 
   assert.match((await revokePerson(cluster, 'Bob')).stderr, /nobody named "Bob" has any boards/);
   const list = Object.keys(claimsOf(renewed).channels).find((name) => name.startsWith('boards:'));
   assert.equal((await post(`${ws1.http}/channels/${list}/strokes`, renewed, { client: 'page', op: 1, data: {} })).status, 201);
-  assert.equal((await revokePerson(cluster, 'bob')).stderr, '');
+  assert.match((await revokePerson(cluster, 'bob')).stderr, /^Warning: with single sign-on, a browser signs in again .*\n$/);
   ws3.start();
   await ws3.ready();
   for (const node of cluster.nodes) for (const token of [first.token, renewed, link]) await refuses(node, token);
