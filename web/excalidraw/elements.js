@@ -36,7 +36,7 @@ export function isElement(value) {
     value.id !== '' &&
     Number.isFinite(value.version) && // others can choose the largest safe integer, and the next change adds 1
     Number.isSafeInteger(value.versionNonce) &&
-    (value.isDeleted === true || isText(value.type))
+    (value.isDeleted === true || value.type !== undefined) // repair() makes a stand-in for any unknown type
   );
 }
 

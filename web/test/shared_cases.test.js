@@ -31,6 +31,8 @@ test('the indices of Excalidraw', () => {
 for (const [look, elements] of Object.entries(cases.looks)) {
   test(`what a board shows of an element: ${look}`, () => {
     for (const element of elements) {
+      const stored = { id: 'a', version: 1, versionNonce: 1, ...element };
+      assert.equal(readStrokes([{ data: { e: stored } }]).elements.size, 1, JSON.stringify(element));
       const repaired = repair(element);
       const found = isStandIn(repaired) ? 'standIn' : showsNothing(repaired) ? 'nothing' : 'itself';
       assert.equal(found, look, JSON.stringify(element));

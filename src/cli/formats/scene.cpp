@@ -180,7 +180,7 @@ std::optional<SceneElement> element_of(std::string_view json) {
     const bool has_member = name == "id" || name == "version" || name == "versionNonce" || name == "index";
     if (!has_member && name != "isDeleted") element.properties[name] = compact(raw);
   }
-  if (!element.deleted && object->text("type").empty()) return std::nullopt;
+  if (!element.deleted && object->raw("type").empty()) return std::nullopt;
   return element;
 }
 
