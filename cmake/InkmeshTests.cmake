@@ -2,6 +2,8 @@
 #
 # scripts/test gives CTest six slots for each core. A test that mostly waits takes one slot, so several of them run beside the
 # tests that compute. No test runs alone, and none may depend on how fast the machine is.
+#
+# The tests with the label `short` are the short suite. It has only the Debian packages that scripts/test names for it.
 
 find_program(NODE_JS NAMES node nodejs REQUIRED)
 

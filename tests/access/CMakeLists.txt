@@ -1,1 +1,1 @@
-inkmesh_test(test_access LABELS access LINKS inkmesh_access)
+inkmesh_test(test_access LABELS access short LINKS inkmesh_access)

@@ -1,2 +1,2 @@
-inkmesh_test(test_core LABELS core LINKS inkmesh_memory_store inkmesh_core inkmesh_wire)
+inkmesh_test(test_core LABELS core short LINKS inkmesh_memory_store inkmesh_core inkmesh_wire)
 inkmesh_link_first(test_core inkmesh_core inkmesh_memory_store inkmesh_model)

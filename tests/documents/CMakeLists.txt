@@ -1,1 +1,1 @@
-inkmesh_test(test_documents LABELS documents LINKS inkmesh_documents)
+inkmesh_test(test_documents LABELS documents short LINKS inkmesh_documents)

@@ -12,7 +12,7 @@ add_library(inkmesh_fuzzed INTERFACE)
 target_link_libraries(inkmesh_fuzzed INTERFACE inkmesh_test_code inkmesh_allowance inkmesh_cli inkmesh_node inkmesh_yjs)
 
 if(NOT INKMESH_SANITIZE)
-  inkmesh_test(test_allowance LABELS fuzz LINKS inkmesh_allowance)
+  inkmesh_test(test_allowance LABELS fuzz short LINKS inkmesh_allowance)
   list(JOIN targets "," names)
   list(TRANSFORM targets REPLACE ".+" "fuzz_\\0.cpp" OUTPUT_VARIABLE sources)
   add_custom_command(OUTPUT all_targets.cpp
@@ -23,14 +23,14 @@ if(NOT INKMESH_SANITIZE)
   set_target_properties(replay PROPERTIES UNITY_BUILD OFF)
   target_include_directories(replay PRIVATE .)
   target_link_libraries(replay PRIVATE inkmesh_fuzzed)
-  inkmesh_labels_need(fuzz replay)
+  inkmesh_labels_need("fuzz;short" replay)
   foreach(name ${targets})
     # Never built: it gives editors and clang-tidy a compile command for the source.
     add_library(fuzz_${name} OBJECT EXCLUDE_FROM_ALL fuzz_${name}.cpp)
     target_link_libraries(fuzz_${name} PRIVATE inkmesh_fuzzed)
     add_test(NAME fuzz.${name}
       COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${CMAKE_CURRENT_SOURCE_DIR}/regressions/${name})
-    set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+    set_tests_properties(fuzz.${name} PROPERTIES LABELS "fuzz;short" TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
   endforeach()
 elseif(INKMESH_SANITIZE MATCHES address)
   # The fuzzers share the libraries with the tests. Those that have parsers report their coverage.

@@ -11,4 +11,5 @@ add_test(NAME house.declarations COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURREN
 add_test(NAME house.platform COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/platform_test.py)
 set_tests_properties(house.rules house.commands house.links house.declarations house.platform
   PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+set_property(TEST house.rules house.links house.declarations APPEND PROPERTY LABELS short)
 inkmesh_labels_need(house)

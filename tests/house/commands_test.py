@@ -57,6 +57,15 @@ class Scripts(unittest.TestCase):
             with self.subTest(line):
                 self.assertIn(f'cmake --preset {preset} ', self.call(*f'scripts/{line}'.split())[1])
 
+    def test_only_a_selection_from_all_tests_installs_their_packages(self) -> None:
+        short, everything = {'chromium-driver'}, {'chromium-driver', 'clang', 'nginx'}
+        for line, packages in (('', short), ('-j 2 --repeat until-fail:2', short), ('--preset coverage -L short', short),
+                               ('--quick', set()), ('-L store', set()), ('--all', everything), ('--all -LE ^short$', everything),
+                               ('-R Cursor', everything), ('-E walk', everything), ('-L e2e', everything), ('--soak', everything),
+                               ('--preset debug', everything), ('--preset tsan -L store', everything)):
+            with self.subTest(line):
+                self.assertEqual(set(self.call('scripts/test', *line.split())[1].split()) & everything, packages)
+
     def test_the_demo_knows_the_options_of_inkmesh_dev(self) -> None:
         described = (ROOT / 'src/cli/program.cpp').read_text().partition('void describe_dev(')[2].partition('\n}\n')[0]
         usage = self.call('scripts/demo', '--bogus')[0].stderr

@@ -1,2 +1,2 @@
-inkmesh_test(test_mesh LABELS mesh threads LINKS inkmesh_mesh ${ZMQ_LIBRARY} ${CMAKE_DL_LIBS})
+inkmesh_test(test_mesh LABELS mesh threads short LINKS inkmesh_mesh ${ZMQ_LIBRARY} ${CMAKE_DL_LIBS})
 target_sources(test_mesh PRIVATE ../support/test_clock.cpp)

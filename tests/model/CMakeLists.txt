@@ -1,1 +1,1 @@
-inkmesh_test(test_model LABELS model core LINKS inkmesh_model)
+inkmesh_test(test_model LABELS model core short LINKS inkmesh_model)

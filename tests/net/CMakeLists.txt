@@ -1,1 +1,1 @@
-inkmesh_test(test_net LABELS net LINKS inkmesh_net)
+inkmesh_test(test_net LABELS net short LINKS inkmesh_net)

@@ -1,5 +1,5 @@
 inkmesh_test(test_server
-  LABELS server threads
+  LABELS server threads short
   SOURCES
     ../support/test_clock.cpp
     server_fixture.cpp

@@ -49,7 +49,7 @@ if(NOT INKMESH_SHORT_CI)
 endif()
 
 # sim_run(LABEL NAME FIRST_SEED SEEDS [OPTION...]): random runs. Their seeds are the same each time, so that a change is judged by its
-# own bugs. They have a low priority, so that real nodes in other tests keep their heartbeats. The labels `ci` and `soak` run only
+# own bugs. They have a low priority, so that real nodes in other tests keep their heartbeats. The label `soak` runs only
 # with the CTest configuration of that name.
 function(sim_run label name first_seed seeds)
   set(only "")
@@ -81,7 +81,8 @@ set(many_clients --nodes 5 --ops 500 --clients 2000)
 
 sim_run(sim seeds_1 1 100)
 sim_run(sim seeds_2 101 100)
-set_property(TEST sim.seeds_1 sim.seeds_2 APPEND PROPERTY LABELS quick)
+set_property(TEST sim.seeds_1 sim.seeds_2 APPEND PROPERTY LABELS quick short)
+inkmesh_labels_need(short inkmesh_sim)
 sim_run(sim seeds_3 201 400)
 sim_run(sim partitions 1 100 --partitions)
 sim_run(sim list_changes 1 300 --list-changes)
@@ -91,18 +92,14 @@ sim_run(sim readers 1 60 --readers)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
-# The kinds of runs that are not among those above.
-sim_run(ci long_runs 1 60 ${long_runs})
-sim_run(ci back_end_list_changes 1 100 --back-end --list-changes)
-
 sim_run(soak seeds_1 601 400)
 sim_run(soak seeds_2 900001 8000)
-sim_run(soak long_runs 61 1940 ${long_runs})
+sim_run(soak long_runs 1 2000 ${long_runs})
 sim_run(soak partitions 101 500 --partitions)
 sim_run(soak list_changes 301 6000 --list-changes)
 sim_run(soak mistakes 151 5850 --mistakes)
 sim_run(soak back_end 61 3150 --back-end)
-sim_run(soak back_end_list_changes 101 2000 --back-end --list-changes)
+sim_run(soak back_end_list_changes 1 2100 --back-end --list-changes)
 sim_run(soak readers 61 2000 --readers)
 sim_run(soak fifty_nodes 2 32 ${fifty_nodes})
 sim_run(soak many_clients 2 6 ${many_clients})

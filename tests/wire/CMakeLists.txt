@@ -1,7 +1,7 @@
 # RapidJSON is the second opinion on what is JSON.
 find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
 
-inkmesh_test(test_wire LABELS wire
+inkmesh_test(test_wire LABELS wire short
   SOURCES
     allocations.cpp
     client_encode_test.cpp
@@ -16,6 +16,7 @@ inkmesh_test(test_wire LABELS wire
     readable_test.cpp
   LINKS inkmesh_wire inkmesh_source_folder
 )
+inkmesh_link_first(test_wire inkmesh_wire inkmesh_model)
 target_include_directories(test_wire SYSTEM PRIVATE ${RAPIDJSON_INCLUDE_DIR})
 # Without optimization, making random input takes longer than parsing it.
 set_source_files_properties(random_values.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O1)

@@ -1,4 +1,4 @@
-inkmesh_test(test_yjs LABELS yjs LINKS inkmesh_yjs)
+inkmesh_test(test_yjs LABELS yjs short LINKS inkmesh_yjs)
 
 # The library as a program, for tests with Yjs itself.
 add_executable(yjs_tool yjs_tool.cpp)

@@ -1,6 +1,10 @@
 file(GLOB unit_tests CONFIGURE_DEPENDS *.test.js)
-add_test(NAME web.unit COMMAND ${NODE_JS} --test ${unit_tests} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/..)
-set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 COST 60 TIMEOUT ${INKMESH_TEST_TIMEOUT_S} ${INKMESH_NO_EXTRA_CERTIFICATES})
+foreach(file ${unit_tests})
+  get_filename_component(name ${file} NAME_WE)
+  add_test(NAME web.unit.${name} COMMAND ${NODE_JS} --test-reporter=spec ${file} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/..)
+  set_tests_properties(web.unit.${name} PROPERTIES
+    LABELS "web;short" COST 10 TIMEOUT ${INKMESH_TEST_TIMEOUT_S} ${INKMESH_NO_EXTRA_CERTIFICATES})
+endforeach()
 
 # With a browser, but without nodes.
 inkmesh_js_test(web.package package/package.test.js BROWSER LONG LABELS web FIXTURES e2e_packages)
@@ -18,7 +22,8 @@ foreach(file ${browser_tests})
 endforeach()
 
 # With real nodes, but without a browser.
-foreach(name adapter field package)
+inkmesh_js_test(web.socketio.adapter socketio/adapter.test.js LABELS web short FIXTURES e2e_packages)
+foreach(name field package)
   inkmesh_js_test(web.socketio.${name} socketio/${name}.test.js LABELS web FIXTURES e2e_packages)
 endforeach()
 inkmesh_js_test(soak.socketio_limits socketio/limits.test.js BUSY LABELS soak FIXTURES e2e_packages)

@@ -1,5 +1,5 @@
 e2e_test(library_rules)
-e2e_test(library_calls)
+e2e_test(library_calls LABELS short)
 e2e_test(library_readers BUSY LONG)
 e2e_test(library_arguments)
 e2e_test(library_events)

@@ -10,7 +10,7 @@ import { Cluster } from '../support/cluster.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { eventually } from '../support/waits.mjs';
 
-// The interpreters that run the libraries. CI also sets these variables to the oldest versions that the manual names.
+// The interpreters that run the libraries. `.ci/run --all` also sets these variables to the oldest versions that the manual names.
 export const PYTHON = process.env.INKMESH_TEST_PYTHON || 'python3';
 export const NODE = process.env.INKMESH_TEST_NODE || process.execPath;
 

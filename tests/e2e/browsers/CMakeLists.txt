@@ -1,4 +1,4 @@
-e2e_test(walk BROWSER LONG)
+e2e_test(walk BROWSER LONG LABELS short)
 e2e_test(page_start BROWSER)
 e2e_test(composition BROWSER)
 e2e_test(story BROWSER LONG)

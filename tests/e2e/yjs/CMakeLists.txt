@@ -1,7 +1,7 @@
 e2e_test(yjs)
 e2e_test(yjs_saved)
 e2e_test(yjs_access)
-e2e_test(yjs_tokens)
+e2e_test(yjs_tokens LABELS short)
 e2e_test(yjs_presence)
 e2e_test(yjs_limits)
 e2e_test(yjs_sizes BUSY)
