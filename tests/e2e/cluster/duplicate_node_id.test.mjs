@@ -1,6 +1,6 @@
 // Two real processes under one node id. A second one does not start while the first answers at the node's address. Where
-// both run, the one at the address is used, the other takes no clients, and no acknowledged stroke is lost. Restarts and
-// paused processes are not taken for a second one.
+// both run, the one at the address is used, the other takes no clients, and no acknowledged stroke is lost.
+// tests/core/cluster/duplicate_node_id_test.cpp also has restarts, pauses and an address that moves.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import WebSocket from 'ws';
@@ -8,7 +8,7 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
-import { run, sleep, until } from '../support/process.mjs';
+import { run, until } from '../support/process.mjs';
 import { isSuperseded, peerOf, readiness, reportedByAll, secondProcessOf, takeOver } from '../support/second_process.mjs';
 import { eventually, freeze, logged } from '../support/waits.mjs';
 
@@ -103,107 +103,5 @@ describe('a second process on another machine, by mistake', () => {
     await drawing.stop();
     await checker.finish(cluster.nodes);
     await until('the first one has compared its store', async () => !peerOf(await cluster.nodes[1].status(), node.id).needs_resync);
-  });
-});
-
-describe('restarts and a paused process', () => {
-  it('are not reported as two processes', async () => {
-    const cluster = await Cluster.start({ settings: { replicas: 2, ack: 2 } });
-    const checker = new Checker();
-    const drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
-    try {
-      const [node, paused, witness] = cluster.nodes;
-      const isHeard = () => until('a peer has heard this process', async () =>
-        peerOf(await witness.status(), node.id).epoch === (await node.status()).epoch);
-      for (const end of ['kill', 'stop', 'kill', 'kill']) {
-        await isHeard();
-        await node[end]();
-        node.start();
-      }
-      await node.ready();
-      node.pause();
-      await until('it counts as down', async () => peerOf(await cluster.nodes[1].status(), node.id).state === 'down');
-      await sleep(2_000); // the others end their links to it, and do not report that
-      node.resume();
-      await cluster.ready();
-      // Its last packets wait at a peer that stands still, while it restarts.
-      paused.pause();
-      const framesSent = async () => peerOf(await node.status(), paused.id).frames_sent;
-      const sentBefore = await framesSent();
-      await until('it sends more', async () => (await framesSent()) > sentBefore);
-      await node.kill();
-      node.start();
-      await isHeard();
-      await until('the peer counts as down', async () => peerOf(await witness.status(), paused.id).state === 'down');
-      paused.resume();
-      await cluster.ready();
-      await sleep(2_000); // a second process is reported after one second
-      for (const each of cluster.nodes) {
-        assert.doesNotMatch(await each.log(), /two processes run as|another process (runs|tried to start) as/, each.id);
-        const status = await each.status();
-        assert.ok(!status.superseded_by);
-        for (const peer of status.peers) assert.equal(peer.duplicate_epoch, undefined, `${each.id} of ${peer.id}`);
-      }
-      await drawing.stop();
-      await checker.finish(cluster.nodes);
-    } finally {
-      await drawing.close();
-      await cluster.stop();
-    }
-  });
-});
-
-describe('an address that moves to another machine with a second process', () => {
-  let cluster;
-  let node;
-  let second;
-  let drawing;
-  let ways; // of the others to that address
-  const checker = new Checker();
-
-  before(async () => {
-    cluster = await Cluster.create({ settings: { replicas: 2, ack: 2 }, relayed: true });
-    [node] = cluster.nodes;
-    for (const each of cluster.nodes) each.start();
-    await cluster.ready();
-    second = await secondProcessOf(cluster, node, { advertisesFirst: false });
-    ways = ['gossip', 'mesh'].map((role) => ({ role, relays: cluster.between([node]).filter((relay) => relay.targetPort === node[`${role}Port`]) }));
-    for (const { relays } of ways) assert.equal(relays.length, 2);
-    drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
-    await drawing.acknowledged(3);
-  });
-  after(async () => {
-    await drawing?.close();
-    await second?.child?.stop('SIGKILL');
-    await cluster?.stop();
-  });
-  const moveTo = (process) => {
-    for (const { role, relays } of ways) for (const relay of relays) relay.forwardTo(process[`${role}Port`]);
-  };
-
-  it('supersedes the earlier process, whose clients move to other nodes', async () => {
-    const client = drawing.authors[0];
-    assert.equal(client.url, node.ws);
-    const away = new Promise((resolve) => client.once('goaway', resolve));
-    second.start();
-    await until('the second process answers', () => second.status());
-    moveTo(second);
-    await until('the earlier one is not ready because of it', () => isSuperseded(node));
-    await away;
-    await until('the others report it', () => reportedByAll(cluster, node));
-    await until('the later one is ready', async () => (await readiness(second)).status === 200);
-    await drawing.acknowledged(CHANNELS.length);
-  });
-
-  it('lets the earlier process work again after the later one ends, without a loss', async () => {
-    await second.stop();
-    moveTo(node);
-    await node.ready();
-    await logged(node, /the other nodes use this process again/);
-    const again = new Client({ urls: [node.ws], name: 'again', watch: checker });
-    await again.publish(CHANNELS[1], { at: 'the first one' });
-    await again.close();
-    await drawing.stop();
-    await checker.finish(cluster.nodes);
   });
 });

@@ -5,10 +5,12 @@ import { cp, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { buildShim } from '../../faults/host.mjs';
+import { BackgroundLoad } from '../support/background_load.mjs';
+import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
-import { completeHistory, deleteChannel, eventually, reloadAll } from '../support/waits.mjs';
+import { completeHistory, deleteChannel, eventually, logged, reloadAll, withoutProblems } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 40 }, (_, i) => `drawing_${i}`);
 
@@ -111,6 +113,50 @@ it('a node that was tried out alone joins the cluster, and one with drawings onl
   third.start();
   await healthy(first);
   await assertStrokes(third, 2);
+});
+
+it('a node that starts before it is listed is refused, and gets all strokes when the others restart with it and more replicas', async (t) => {
+  const cluster = await Cluster.create({ settings: { replicas: 2, ack: 2 } });
+  t.after(() => cluster.stop());
+  const [first, second, added] = cluster.nodes;
+  await cluster.writeList([first, second]);
+  for (const node of [first, second]) node.start();
+  await draw(first);
+  const checker = new Checker();
+  const load = new BackgroundLoad({ urls: [first.ws, second.ws], channels: ['meanwhile'], watch: checker });
+  try {
+    cluster.settings.replicas = 3;
+    await cluster.writeConfig();
+    added.start();
+    await logged(added, /refuses this node's key/);
+    await restart([first]);
+    await reports(first, /The node list changes once ws2/);
+    await restart([second]);
+    await withoutProblems(cluster.nodes);
+    await load.acknowledged(1);
+    await load.stop();
+    await checker.finish(cluster.nodes);
+  } finally {
+    await load.close();
+  }
+  await until('every node stores every stroke', async () => {
+    const stored = await Promise.all(cluster.nodes.map(async (node) => (await node.status()).store.strokes));
+    return stored.every((count) => count > CHANNELS.length && count === stored[0]);
+  });
+});
+
+it('no history is complete while an unlisted node connects', async (t) => {
+  const cluster = await Cluster.create({ withoutKeys: 'an unlisted key is refused before the node can say who it is' });
+  t.after(() => cluster.stop());
+  const [first, second, unlisted] = cluster.nodes;
+  unlisted.configFile = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'all.yaml'));
+  await cluster.writeList([first, second]);
+  for (const node of [first, second]) node.start();
+  await completeHistory(first, CHANNELS[0]);
+  unlisted.start();
+  await logged(first, /is not on its node list/);
+  await until('the unknown node may have further strokes', async () =>
+    (await first.status()).cluster_files_differ && !(await first.page(CHANNELS[0])).complete);
 });
 
 describe('a file with three of five nodes, applied by restarts', () => {

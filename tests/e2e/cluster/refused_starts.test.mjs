@@ -66,6 +66,22 @@ it('with --forget-cluster and a cluster file that lacks it', async () => {
   await assertStarts();
 });
 
+it('with a wrong --node, although storage.path leads to the store of a listed node', async (test) => {
+  const single = await Cluster.start({ nodes: 1, settings: { storage: { path: 'fixed' } } });
+  test.after(() => single.stop());
+  const [listed] = single.nodes;
+  const assertNotListed = async () => {
+    const { code, stderr } = await run(inkmesh, ['node', '--config', single.configFile, '--node', 'ws9'], { cwd: single.folder });
+    assert.equal(code, 2, stderr);
+    assert.match(stderr, /--node ws9 is not in the cluster file, and /);
+  };
+  await assertNotListed();
+  await listed.stop();
+  await assertNotListed();
+  listed.start();
+  await listed.ready();
+});
+
 it('with a damaged node list that release 0.3.0 has left in its folder', { skip: withoutReleased }, async () => {
   await startCluster(format4.program);
   await healthy(node);

@@ -97,27 +97,26 @@ describe('a wrong name', () => {
 });
 
 describe('a board with other characters', () => {
-  const names = { 'class 7b': 'class%207b', 会议: '%E4%BC%9A%E8%AE%AE', 'Café': 'Cafe%CC%81' };
-  for (const [board, encoded] of Object.entries(names)) {
-    it(`${board}: by its name, and by the address of its page`, async () => {
-      const channel = channelOf(board);
-      const file = path.join(cluster.folder, `strokes.jsonl`);
-      await writeFile(file, '{"n":1}\n');
-      const copy = path.join(cluster.folder, `${encoded}.jsonl`);
-      const ways = [board, `https://draw.example.org/?board=${encoded}`, `http://10.0.0.1:8081/draw/pad?stay=1&board=${encoded}#token=x`];
-      for (const name of ways) assert.equal((await tool('draw', url, name, file)).code, 0);
-      assert.equal((await stored(channel)).length, ways.length);
-      const exported = await tool('export', url, board, '--output', copy);
-      assert.equal(exported.code, 0, exported.stderr);
-      const tailed = await tool('tail', url, ways[1], '--once');
-      assert.equal(tailed.stdout.trim().split('\n').length, ways.length);
-      assert.equal((await tool('clear', url, ways[2], '--yes')).code, 0);
-      const imported = await tool('import', url, board, copy);
-      assert.match(imported.stderr, new RegExp(`added 3 strokes to ${channel}`));
-      assert.equal((await tool('delete', url, board, '--yes')).code, 0);
-      assert.match((await tool('export', url, board)).stderr, /deleted/);
-    });
-  }
+  // The tests ChannelName and BoardName have more names.
+  it('is found by its name, and by the address of its page', async () => {
+    const [board, encoded] = ['Café 会议', 'Cafe%CC%81%20%E4%BC%9A%E8%AE%AE'];
+    const channel = channelOf(board);
+    const file = path.join(cluster.folder, `strokes.jsonl`);
+    await writeFile(file, '{"n":1}\n');
+    const copy = path.join(cluster.folder, `${encoded}.jsonl`);
+    const ways = [board, `https://draw.example.org/?board=${encoded}`, `http://10.0.0.1:8081/draw/pad?stay=1&board=${encoded}#token=x`];
+    for (const name of ways) assert.equal((await tool('draw', url, name, file)).code, 0);
+    assert.equal((await stored(channel)).length, ways.length);
+    const exported = await tool('export', url, board, '--output', copy);
+    assert.equal(exported.code, 0, exported.stderr);
+    const tailed = await tool('tail', url, ways[1], '--once');
+    assert.equal(tailed.stdout.trim().split('\n').length, ways.length);
+    assert.equal((await tool('clear', url, ways[2], '--yes')).code, 0);
+    const imported = await tool('import', url, board, copy);
+    assert.match(imported.stderr, new RegExp(`added 3 strokes to ${channel}`));
+    assert.equal((await tool('delete', url, board, '--yes')).code, 0);
+    assert.match((await tool('export', url, board)).stderr, /deleted/);
+  });
 
   it('a token names its channel', async () => {
     const issuer = await Issuer.create(cluster.folder);

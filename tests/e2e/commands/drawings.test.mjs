@@ -197,6 +197,33 @@ describe('export and import', () => {
     assert.deepEqual(await numbers(channel), []);
   });
 
+  // The tests TextDecoder have more encodings.
+  it('files that were saved again on Windows are read, and an unknown encoding is named', async () => {
+    const [node] = cluster.nodes;
+    const words = ['ä', '会议', '🖊', 'plain'];
+    const file = fileOf('saved');
+    const wordsOf = async (channel) => inOrder(await completeHistory(node, channel)).map(({ data }) => data.e?.text ?? data.word);
+    /** With a byte order mark, in UTF-16, with blank lines, and without a last line end. */
+    async function assertRead(command, text, channel = freshChannel()) {
+      await writeFile(file, Buffer.from(`\ufeff\r\n${text.trimEnd().replaceAll('\n', '\r\n \r\n')}`, 'utf16le'));
+      const { code, stderr } = await tool(command, node.http, channel, file);
+      assert.equal(code, 0, stderr);
+      assert.deepEqual(await wordsOf(channel), words, command);
+      return channel;
+    }
+    const drawn = await assertRead('draw', words.map((word) => JSON.stringify({ word })).join('\n'));
+    await assertRead('import', (await tool('export', node.http, drawn)).stdout);
+    const elements = words.map((text, i) => ({ id: `e${i}`, type: 'text', x: i, y: 0, text }));
+    for (const command of ['import', 'draw']) {
+      await assertRead(command, JSON.stringify({ type: 'excalidraw', version: 2, elements }, null, 2), `drawing_saved_${command}`);
+      await writeFile(file, Buffer.from('{"format":"inkmesh drawing","version":1}\n{"data":"caf\xe9"}\n', 'latin1'));
+      const { code, stderr } = await tool(command, node.http, 'in_ansi', file);
+      assert.equal(code, 2);
+      assert.match(stderr, /saved\.jsonl: line 2 is not UTF-8, and probably "ANSI" \(Windows-1252\)\. Save the file again/);
+    }
+    assert.deepEqual(await wordsOf('in_ansi'), []);
+  });
+
   it('an export that may lack strokes says so and ends with 1, and its import warns too', async () => {
     const channel = freshChannel();
     const drawn = await draw(channel, 6);

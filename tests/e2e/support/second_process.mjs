@@ -11,10 +11,10 @@ const ROLES = ['client', 'gossip', 'mesh'];
 const OWN_ADDRESS_MS = 1_200;
 
 /**
- * A second process for that node, with addresses and a store of its own. `advertisesFirst`: its cluster file names the
+ * A second process for that node, with addresses and a store of its own. Its cluster file advertises the
  * first process's addresses, as on a machine where it was started by mistake.
  */
-export async function secondProcessOf(cluster, node, { advertisesFirst = true } = {}) {
+export async function secondProcessOf(cluster, node) {
   const ports = await freePorts(3);
   const second = new Node(cluster, node.id, ports[0]);
   [second.gossipPort, second.meshPort] = ports.slice(1);
@@ -26,8 +26,7 @@ export async function secondProcessOf(cluster, node, { advertisesFirst = true } 
   for (const [i, role] of ROLES.entries()) {
     const listens = new RegExp(`^( +${role}: )127\\.0\\.0\\.1:${first[role]}$`, 'm');
     assert.match(yaml, listens);
-    const advertised = advertisesFirst ? first[role] : ports[i];
-    yaml = yaml.replace(listens, `$1{ listen: "127.0.0.1:${ports[i]}", advertise: "127.0.0.1:${advertised}" }`);
+    yaml = yaml.replace(listens, `$1{ listen: "127.0.0.1:${ports[i]}", advertise: "127.0.0.1:${first[role]}" }`);
   }
   await writeFile(second.configFile, yaml.replaceAll(path.join(cluster.folder, 'data'), path.join(cluster.folder, 'second')));
   return second;

@@ -1,6 +1,5 @@
 e2e_test(yjs)
 e2e_test(yjs_saved)
-e2e_test(yjs_access)
 e2e_test(yjs_tokens LABELS short)
 e2e_test(yjs_presence)
 e2e_test(yjs_limits)

@@ -9,7 +9,7 @@ import { sleep, until } from '../support/process.mjs';
 import { ask, inSeconds } from '../support/revocations.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { reloadAll } from '../support/waits.mjs';
-import { ALL_CLIENTS, HOCUSPOCUS, Y_WEBSOCKET, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
+import { ALL_CLIENTS, HOCUSPOCUS, LATEST, Y_WEBSOCKET, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
 
 /** The releases that have `sendToken()`. */
 const RENEWING = ['provider-3.4', 'provider-4.8'];
@@ -50,6 +50,15 @@ async function settle(page, owner) {
   owner.values.set('mark', mark);
   await owner.saved();
   await until('a later edit of the owner', () => page.values.get('mark') === mark);
+}
+
+/** The page is refused for this reason, and does not get what the owner writes afterwards. */
+async function assertShutOut(client, page, owner, reason) {
+  await page.refused(reason);
+  owner.write(' secret');
+  await owner.saved();
+  if (HOCUSPOCUS.includes(client)) await page.roundTrip();
+  assert.equal(page.text.toString(), 'plan', client);
 }
 
 /** A message for Hocuspocus begins with the length of its room's name, and the name. */
@@ -121,6 +130,37 @@ describe('tokens of Yjs clients', () => {
         assert.deepEqual(page.closes, []);
       });
     }
+
+    itWith(Y_WEBSOCKET, 'a stranger gets a close code that stops it, and an expired token one that does not', async (client) => {
+      for (const [given, code] of [['wrong', 4401], [issuer.token({}, { rooms: { other: 'write' } }), 4403], [expired(), 4501]]) {
+        const page = openPage(client, node, `secret-${client}`, { token: given });
+        await until('the connection ends', () => page.closes.length > 0);
+        assert.equal(page.closes[0].code, code);
+        page.leave();
+      }
+    });
+
+    itWith(LATEST, 'a token names rooms as the app does, and a reader sees writers without being seen', async (client) => {
+      const room = `team 7/${client}`;
+      const owner = await ownerOf(room);
+      const open = (name, rooms) => openPage(client, node, room, { name, token: issuer.token({}, { sub: name, rooms }) }).saved();
+      const [writer, reader] = [await open('Ann', { 'team 7/*': 'write' }), await open('Bob', { [room]: 'read' })];
+      await until('the reader sees the writer', () => reader.others() === 'Ann');
+      await settle(reader, owner);
+      await settle(writer, owner);
+      assert.equal(writer.others(), '');
+      if (HOCUSPOCUS.includes(client)) assert.deepEqual([writer, reader].map((page) => page.provider.authorizedScope), ['read-write', 'readonly']);
+      await assertTakesPart(writer, owner);
+      reader.leave();
+    });
+
+    itWith(RENEWING, 'a new token without the room ends the reading', async (client) => {
+      const owner = await ownerOf(`minutes ${client}`);
+      const page = await openPage(client, node, `minutes ${client}`, { token: token('read') }).saved();
+      await page.enterAgain(issuer.token({}, { rooms: { other: 'read' } }));
+      await assertShutOut(client, page, owner, /may not read/);
+      leave(page, owner);
+    });
 
     itWith(HOCUSPOCUS, 'a page rejoins from the handler that is told of its expired token', async (client) => {
       const owner = await ownerOf(`at once ${client}`);
@@ -340,15 +380,25 @@ describe('tokens of Yjs clients', () => {
       }));
     });
 
+    it('anonymous clients that may no longer read get nothing more', async () => {
+      await setAuth({ anonymous: '{"yjs:public*": write}' });
+      const rooms = await openAll('public');
+      await setAuth({ anonymous: '{"yjs:other": read}' });
+      await Promise.all(rooms.map(async ({ client, owner, page }) => {
+        await assertShutOut(client, page, owner, /may not (read|open)/);
+        leave(page, owner);
+      }));
+      const late = openPage('y-websocket-3.1', node, 'public');
+      await late.refused(/may not read/);
+      assert.equal(late.closes[0].code, 4403);
+      late.leave();
+    });
+
     it('clients with a revoked token are told, get nothing more, and catch up with another token', async () => {
       const rooms = await openAll('revoked', { token: token('write', { jti: 'lost' }) });
       await setAuth({ revoked: '[{jti: lost}]' });
       await Promise.all(rooms.map(async ({ client, owner, page }) => {
-        await page.refused(/revoked/);
-        owner.write(' secret');
-        await owner.saved();
-        if (HOCUSPOCUS.includes(client)) await page.roundTrip();
-        assert.equal(page.text.toString(), 'plan', client);
+        await assertShutOut(client, page, owner, /revoked/);
         await page.enterAgain(token('write'));
         await page.shows('plan secret');
         await assertTakesPart(page, owner);
