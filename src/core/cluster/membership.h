@@ -38,7 +38,7 @@ class Membership {
  public:
   enum class State { unknown, up, suspect, down };
 
-  /// What the process that is the peer has said about itself. Starts over with each process.
+  /// What the process that is the peer reports about itself. Starts over with each process.
   struct Process {
     Epoch epoch;  ///< empty: none has been heard
     std::optional<Profile> profile;
