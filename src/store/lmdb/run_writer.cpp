@@ -13,8 +13,14 @@ constexpr std::size_t kLongValueHeaderBytes = 16;
 /// Of a run with several entries, by unpacked_bytes_of().
 constexpr std::size_t kRunBytesMax = std::size_t{32} << 10;
 constexpr std::size_t kAbsorbedFactor = 3;
-/// Longer runs compress well by themselves. Absorbing others would double the work of a busy node's checkpoints.
-constexpr std::size_t kShortRunBytes = 2048;
+
+/// A run compresses well by itself once it has enough bytes, or half as many in several similar entries. Absorbing others would then double
+/// the work of a busy node's checkpoints.
+bool is_short(std::size_t entries, std::size_t unpacked_bytes) {
+  constexpr std::size_t enough_bytes = 2048;
+  constexpr std::size_t several_entries = 6;
+  return unpacked_bytes <= (entries < several_entries ? enough_bytes : enough_bytes / 2);
+}
 
 /// In the table meta: by how many the entries exceed the records. Stores of earlier formats have no such record, and need none.
 std::string_view surplus_key(RecordKind kind) {
@@ -148,7 +154,7 @@ void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
   std::size_t bytes = 0;
   for (const RunEntry& entry : entries)
     bytes += unpacked_bytes_of(*entry.stroke);
-  if (bytes > kShortRunBytes) return;
+  if (!is_short(entries.size(), bytes)) return;
   for (Seq first = first_seq(*entries.front().stroke); first > 1; first = first_seq(*entries.front().stroke)) {
     key.set_seq(first);
     const auto before = table_.find_before(key.bytes());

@@ -31,8 +31,16 @@ TEST(RunSizes, StrokesThatArriveOneAtATimeEndInLongRuns) {
   EXPECT_EQ(store->usage().strokes, 300U);
 }
 
+TEST(RunSizes, ABusyNodeDoesNotCompressItsStrokesAgain) {
+  const TemporaryFolder folder;
+  const auto store = open_lmdb(folder);
+  for (Seq first = 1; first <= 40; first += 8)
+    ASSERT_EQ(write(*store, make_pen_strokes("plan", kA, first, first + 7)).result, WriteResult::ok);
+  EXPECT_EQ(stored_records(folder.file(), "strokes").size(), 5U);
+}
+
 TEST(RunSizes, PenStrokesTakeLittleMoreThanTheirData) {
-  for (const Seq at_once : {1U, 4U, 25U, 100U}) {
+  for (const Seq at_once : {1U, 4U, 8U, 25U, 100U}) {
     const TemporaryFolder folder;
     const auto store = open_lmdb(folder);
     std::uint64_t data_bytes = 0;
