@@ -103,7 +103,7 @@ void StoreIdentity::check_node(MDB_txn* txn, MDB_dbi meta) {
   throw StoreError(
       "store folder " + folder_ + " is the store of node " + owner + ", and this is node " + node_ +
       ". Give this node a storage.path of its own, or an empty folder: its peers refill it. Keep this folder for " +
-      owner + ".");
+      owner + ". If folders or disks were swapped, put them back instead.");
 }
 
 /// A copy (a backup that was put back) lacks the strokes that came later, acknowledged ones too. So the node must
