@@ -442,6 +442,7 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
   const bool begins = !subscriber->cursor;
   if (begins) begin_at(*client, log, *subscriber, done.after);
   Strokes strokes;
+  strokes.reserve(done.strokes.size());
   std::size_t bytes = 0;
   for (const StrokePtr& stroke : done.strokes) {
     // The store may be ahead of its reports.
