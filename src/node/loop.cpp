@@ -37,9 +37,6 @@ using std::chrono::system_clock;
 constexpr std::uint64_t kHandlersUsMax = 2'000;  ///< handlers that receive, send and accept
 constexpr std::uint64_t kEventsUsMax = 3'000;    ///< events of peers; and again those of the store and of clients
 constexpr std::uint64_t kLongHandlerUs = 300;
-/// After so long a wait for the first event, others are unlikely to be ready. Looking for them would cost a system call in most turns of a
-/// lightly loaded node, so they are left to the next turn.
-constexpr std::uint64_t kLongWaitUs = 150;
 /// How long a stopping node waits for unfinished commits and acknowledgements.
 constexpr MonotonicMs kStopWaitMs = 500;
 /// How long it first goes on storing Yjs edits that wait, whose clients may be gone.
@@ -134,15 +131,14 @@ bool Loop::events_wait() const {
 /// Waits until the core has something to do. Then handlers that are ready run for at most kHandlersUsMax: clients and
 /// peers that send without a pause delay neither the core nor heartbeats. The others come first in the next turn.
 std::uint64_t Loop::wait_for_events() {
-  const std::uint64_t now_us = monotonic_us();
-  guarded([&] {
+  guarded([this] {
+    const std::uint64_t now_us = monotonic_us();
     const steady_clock::time_point until(microseconds(now_us) + milliseconds(wait_ms(now_us / 1000)));
     while (!events_wait() && parts_.io.run_one_until(until) > 0) {
     }
   });
   const std::uint64_t began_us = monotonic_us();
-  has_waited_ = began_us >= now_us + kLongWaitUs;
-  if (!has_waited_) run_handlers(began_us + kHandlersUsMax);
+  run_handlers(began_us + kHandlersUsMax);
   return began_us;
 }
 
@@ -310,7 +306,7 @@ void Loop::serve_waiting_clients(std::uint64_t until_us) {
   for (std::uint64_t now_us = monotonic_us(); now_us < until_us && !parts_.core.behind();) {
     const bool served = parts_.server.serve_next();
     // Other clients may have sent something meanwhile.
-    if (!served && (has_waited_ || !run_handler())) break;
+    if (!served && !run_handler()) break;
     const std::uint64_t handled_us = monotonic_us();
     // A long handler sends to a large audience, and goes on in the next turn. The core's effects do not wait for that.
     if (!served && handled_us > now_us + kLongHandlerUs) break;

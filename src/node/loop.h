@@ -150,7 +150,6 @@ class Loop : private EffectSink {
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   Now now_;
   Pace pace_{100'000};
-  bool has_waited_ = false;       ///< before this turn, for at least kLongWaitUs
   std::uint64_t turn_us_ = 0;     ///< how long the last turn took
   std::size_t audience_max_ = 0;  ///< the most clients to which the last turn sent the same frames
   Effects effects_;
