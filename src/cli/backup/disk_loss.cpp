@@ -1,6 +1,7 @@
 #include "cli/backup/disk_loss.h"
 
 #include <algorithm>
+#include <exception>
 #include <iostream>
 #include <stdexcept>
 
@@ -11,14 +12,21 @@
 namespace inkmesh::cli {
 namespace {
 
-/// Nothing: no node answers. `resolves_us`: see LogsGiven::resolves_loss_us.
+/// Nothing: no node answers. `resolves_us`: see LogsGiven::resolves_loss_us. During an upgrade, a balancer may pass some questions to a node
+/// of release 0.4.0, so UnknownQuestion is thrown only if no other question gets an answer.
 std::optional<TimeUs> ask_for_disk_loss(const CallCluster& call, TimeUs resolves_us) {
   std::optional<TimeUs> latest_us;
+  std::exception_ptr refusal;
   for (const auto& [node, quality] : call({}).nodes) {
     if (quality == SurveyAnswer::Quality::none) continue;
-    if (const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, resolves_us}))
-      latest_us = std::max(latest_us.value_or(0), answer->page.unresolved_loss_us);
+    try {
+      if (const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, resolves_us}))
+        latest_us = std::max(latest_us.value_or(0), answer->page.unresolved_loss_us);
+    } catch (const UnknownQuestion&) {
+      refusal = std::current_exception();
+    }
   }
+  if (refusal && !latest_us) std::rethrow_exception(refusal);
   return latest_us;
 }
 

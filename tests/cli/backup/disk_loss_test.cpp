@@ -44,4 +44,15 @@ TEST(DiskLossQuestion, ABackupIgnoresOnlyTheRefusalOfAnOlderRelease) {
   EXPECT_THROW(disk_loss_before_backup(fail_with<std::runtime_error>), std::runtime_error);
 }
 
+TEST(DiskLossQuestion, AnOlderNodeBehindTheBalancerHidesNoLoss) {
+  const CallCluster upgraded = cluster_with({{"ws1", 7}, {"ws2", 7}, {"ws3", 7}});
+  for (const char* const refused : {"ws1", "ws2", "ws3"}) {
+    const CallCluster mixed = [&](const BackupRequest& request) {
+      const bool reaches_older_node = !request.nodes.empty() && request.nodes.front() == refused;
+      return reaches_older_node ? fail_with<UnknownQuestion>(request) : upgraded(request);
+    };
+    EXPECT_EQ(disk_loss_before_backup(mixed), 7U) << refused;
+  }
+}
+
 }  // namespace inkmesh::cli::disk_loss_test
