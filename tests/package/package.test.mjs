@@ -17,8 +17,9 @@ const pidOf = (node) => inside(`systemctl show -P MainPID inkmesh@${node}`);
 const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-time 10 ${url}/readyz`), undefined, LOOK_EVERY_MS);
 const strokes = async (url, channel = 'drawing_test') => JSON.parse(await inside(`curl -skf ${url}/channels/${channel}/strokes`)).strokes.length;
 const dpkg = (what) => machine.dpkg(what);
-/** The files and users that belong to inkmesh. */
-const traces = () => inside(`find /etc /var /var/tmp /run -xdev -name "*inkmesh*" -o -nouser -o -nogroup
+/** The files and users that belong to inkmesh. The images and volumes of containers are other systems, with users of their own. */
+const traces = () => inside(`find /etc /var /var/tmp /run -xdev -regex "/var/lib/\\(containers\\|containerd\\|docker\\)" -prune \\
+    -o \\( -name "*inkmesh*" -o -nouser -o -nogroup \\) -print
   find /usr -maxdepth 4 -name "*inkmesh*"
   grep -h inkmesh /etc/passwd /etc/group /etc/shadow /etc/gshadow || true`);
 /** The upgrade has restarted the node in the background. */
