@@ -13,7 +13,7 @@ services:
   ws1:
     <<: *node
     # Only this service builds the image. Three builds at once would need three times the memory.
-    build: {context: ., dockerfile: deploy/Containerfile, target: compose-node}
+    build: {context: ., dockerfile: deploy/compose/Containerfile, target: compose-node}
     command: [node, --config, /etc/inkmesh/cluster.yaml, --node, ws1]
     volumes: ["ws1:/var/lib/inkmesh"]
   ws2:
@@ -26,7 +26,7 @@ services:
     volumes: ["ws3:/var/lib/inkmesh"]
   balancer:
     image: localhost/inkmesh-compose-balancer
-    build: {context: ., dockerfile: deploy/Containerfile, target: compose-balancer}
+    build: {context: ., dockerfile: deploy/compose/Containerfile, target: compose-balancer}
     pull_policy: never
     # Only on loopback, because the cluster asks for no tokens.
     ports: ["127.0.0.1:8090:8090"]

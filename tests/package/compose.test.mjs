@@ -15,7 +15,7 @@ const COMMAND_MS = 300_000;
 const [program, ...words] = (process.env.INKMESH_COMPOSE ?? 'podman-compose').split(' ');
 const engine = path.basename(program).startsWith('docker') ? 'docker' : 'podman';
 
-const [, debian] = /^ARG DEBIAN=(.*)/m.exec(await readFile(path.join(projectRoot, 'deploy/Containerfile'), 'utf8'));
+const [, debian] = /^ARG DEBIAN=(.*)/m.exec(await readFile(path.join(projectRoot, 'deploy/compose/Containerfile'), 'utf8'));
 for (const [command, ...args] of [[program, ...words, 'version'], [engine, 'run', '--rm', debian, 'true']]) {
   const { code, stderr } = await run(command, args, { timeoutMs: COMMAND_MS });
   if (code === 0) continue;

@@ -14,9 +14,9 @@ const { services, volumes } = YAML.parse(await read('compose.yaml'), { merge: tr
 const { balancer, ...nodeServices } = services;
 const cluster = YAML.parse(await read('deploy/compose/cluster.yaml'));
 const balancerFile = await read('deploy/compose/haproxy.cfg');
-/** The text of each stage of the Containerfile by its name, which is empty for the last one. */
-const stages = new Map((await read('deploy/Containerfile')).split(/^(?=FROM )/m).slice(1)
-  .map((text) => [/^FROM \S+(?: AS (\S+))?/.exec(text)[1] ?? '', text]));
+/** The text of each stage of the Containerfile by its name. */
+const stages = new Map((await read('deploy/compose/Containerfile')).split(/^(?=FROM )/m).slice(1)
+  .map((text) => [/^FROM \S+ AS (\S+)/.exec(text)[1], text]));
 
 /** What a stage copies from the source. @param {string} stage */
 const sourcesOf = (stage) => [...stages.get(stage).matchAll(/^COPY (?!--from)(?:--\S+ )*(.*) \S+$/gm)]
@@ -68,9 +68,9 @@ it('each image is built once, from files that .dockerignore lets through', async
   }
 });
 
-it('the image from source has the same settings as that of collected files', () => {
-  const settingsOf = (stage) => stages.get(stage).split('\n').filter((line) => /^(?!FROM|COPY)[A-Z]/.test(line));
-  assert.deepEqual(settingsOf('from-source'), settingsOf(''));
+it('the image from source has the same settings as that of collected files', async () => {
+  const settingsOf = (text) => text.split('\n').filter((line) => /^(?!FROM|COPY)[A-Z]/.test(line));
+  assert.deepEqual(settingsOf(stages.get('from-source')), settingsOf(await read('deploy/Containerfile')));
 });
 
 it('the files that the image copies are enough for CMake and Ninja', async () => {
