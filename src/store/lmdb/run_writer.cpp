@@ -22,6 +22,13 @@ bool is_short(std::size_t entries, std::size_t unpacked_bytes) {
   return unpacked_bytes <= (entries < several_entries ? enough_bytes : enough_bytes / 2);
 }
 
+std::size_t total_bytes(const RunEntries& entries) {
+  std::size_t bytes = 0;
+  for (const RunEntry& entry : entries)
+    bytes += unpacked_bytes_of(*entry.stroke);
+  return bytes;
+}
+
 /// In the table meta: by how many the entries exceed the records. Stores of earlier formats have no such record, and need none.
 std::string_view surplus_key(RecordKind kind) {
   return kind == RecordKind::strokes ? "packed strokes" : "packed removed";
@@ -151,9 +158,7 @@ std::optional<RunWriter::StoredRun> RunWriter::run_from(Key& key, Seq seq) {
 
 void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
   if (entries.size() >= kRunEntriesMax) return;
-  std::size_t bytes = 0;
-  for (const RunEntry& entry : entries)
-    bytes += unpacked_bytes_of(*entry.stroke);
+  std::size_t bytes = total_bytes(entries);
   if (!is_short(entries.size(), bytes)) return;
   for (Seq first = first_seq(*entries.front().stroke); first > 1; first = first_seq(*entries.front().stroke)) {
     key.set_seq(first);
@@ -174,11 +179,21 @@ void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
   }
 }
 
+/// Values of a quarter to two thirds of a page would leave much of it empty. LMDB gives a page of its own to a value above a half, and an
+/// append that splits a leaf also moves the last old value out of it.
+std::size_t RunWriter::entries_per_run(const RunEntries& entries) const {
+  const std::size_t bytes = total_bytes(entries);
+  if (!has_measured_ || 3 * bytes >= 2 * fitting_bytes_) return kRunEntriesMax;
+  const std::size_t runs = 1 + 4 * bytes / fitting_bytes_;
+  return std::min(kRunEntriesMax, (entries.size() + runs - 1) / runs);
+}
+
 void RunWriter::write_runs(Key& key, const RunEntries& entries) {
+  const std::size_t entries_max = entries_per_run(entries);
   for (auto begin = entries.begin(); begin != entries.end();) {
     std::size_t bytes = unpacked_bytes_of(*begin->stroke);
     auto end = begin + 1;
-    for (; end != entries.end() && static_cast<std::size_t>(end - begin) < kRunEntriesMax; ++end) {
+    for (; end != entries.end() && static_cast<std::size_t>(end - begin) < entries_max; ++end) {
       const std::size_t with_next = bytes + unpacked_bytes_of(*end->stroke);
       if (with_next > fitting_bytes_) break;
       bytes = with_next;
@@ -186,8 +201,10 @@ void RunWriter::write_runs(Key& key, const RunEntries& entries) {
     key.set_seq(end[-1].stroke->seq);
     const std::string value = encode_run(kind_, key.bytes(), begin, end);
     // The margin makes a second try rare. The short end of a log says little about how its strokes compress.
-    if (end != entries.end() || value.size() > value_bytes_max_)
+    if (end != entries.end() || value.size() > value_bytes_max_ / 4) {
       fitting_bytes_ = std::min(kRunBytesMax, bytes * (value_bytes_max_ - value_bytes_max_ / 32) / value.size());
+      has_measured_ = true;
+    }
     if (value.size() > value_bytes_max_ && end - begin > 1) continue;
     table_.put(key.bytes(), value);
     more_surplus_ += end - begin - 1;

@@ -6,6 +6,8 @@
 // compressed only a few times on the way:
 //
 //   [1-7] [8] + 9   gives   [1-7] [8-9]        [1-7] [8-9] + 10   gives   [1-10]
+//
+// Entries that would leave much of a page empty are cut into runs of up to a quarter page, which share pages.
 #pragma once
 
 #include <cstddef>
@@ -59,6 +61,7 @@ class RunWriter {
   void apply(Key key, std::vector<Change>& changes);
   std::optional<StoredRun> run_from(Key& key, Seq seq);
   void absorb_short_runs(Key& key, RunEntries& entries);
+  std::size_t entries_per_run(const RunEntries& entries) const;
   void write_runs(Key& key, const RunEntries& entries);
 
   MDB_txn* const txn_;
@@ -69,6 +72,7 @@ class RunWriter {
   std::int64_t more_surplus_ = 0;  ///< the entries that were added, less the records
   /// How many bytes, by unpacked_bytes_of(), are likely to fit a page. Learned from the last run.
   std::size_t fitting_bytes_;
+  bool has_measured_ = false;  ///< otherwise `fitting_bytes_` is a guess
 };
 
 }  // namespace inkmesh::store

@@ -39,8 +39,8 @@ TEST(RunSizes, ABusyNodeDoesNotCompressItsStrokesAgain) {
   EXPECT_EQ(stored_records(folder.file(), "strokes").size(), 5U);
 }
 
-TEST(RunSizes, PenStrokesTakeLittleMoreThanTheirData) {
-  for (const Seq at_once : {1U, 4U, 8U, 25U, 100U}) {
+TEST(RunSizes, PenStrokesTakeLessThanTheirData) {
+  for (const Seq at_once : {1U, 4U, 8U, 12U, 17U, 20U, 25U, 40U, 100U}) {
     const TemporaryFolder folder;
     const auto store = open_lmdb(folder);
     std::uint64_t data_bytes = 0;
@@ -57,7 +57,7 @@ TEST(RunSizes, PenStrokesTakeLittleMoreThanTheirData) {
       ASSERT_EQ(write(*store, checkpoint).result, WriteResult::ok);
     }
     const std::uint64_t percent = 100 * store->usage().used_bytes / data_bytes;
-    EXPECT_LT(percent, 130U) << at_once << " at once";
+    EXPECT_LT(percent, 100U) << at_once << " at once";
     RecordProperty("percent_" + std::to_string(at_once), std::to_string(percent));
   }
 }
