@@ -17,10 +17,10 @@ std::int64_t longest_expiry(const TokenChecker& tokens, std::int64_t now_s) {
 
 /// 80 bits of the digest, so nobody finds an id whose prefix is another person's.
 std::string owner_name(std::string_view user) {
-  constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuv";
+  static_assert(std::tuple_size_v<TokenDigest> == board::kOwnerLength);
   std::string name;
   for (const std::uint8_t byte : user_digest(user))
-    name += digits[byte & 31U];
+    name += board::kOwnerDigits[byte & 31U];
   return name;
 }
 

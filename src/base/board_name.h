@@ -28,6 +28,8 @@ constexpr std::string_view kEncrypted =
     "u::";  ///< begins the names of encrypted boards; no other board has such a channel
 constexpr std::string_view kEncryptedPage = "encrypted";  ///< the last part of their pages' address
 constexpr std::string_view kListPrefix = "boards:";       ///< of the channel with the list of a person's boards
+constexpr std::string_view kOwnerDigits = "0123456789abcdefghijklmnopqrstuv";  ///< of the name that follows that prefix
+constexpr std::size_t kOwnerLength = 16;
 constexpr std::string_view kDefault = "demo";
 constexpr std::string_view kPlain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-";
 

@@ -161,6 +161,14 @@ void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes) {
   }
 }
 
+/// True if the pattern matches the list of boards of some person.
+bool matches_a_list(std::string_view pattern) {
+  std::string list(board::kListPrefix);
+  if (starts_with(pattern, list)) list = pattern.substr(0, pattern.find_first_not_of(board::kOwnerDigits, list.size()));
+  list.resize(board::kListPrefix.size() + board::kOwnerLength, board::kOwnerDigits.front());
+  return matches(pattern, list);
+}
+
 void check_sign_in(const ClusterConfig& config, Mistakes& mistakes) {
   if (!config.auth || !config.auth->sign_in) return;
   if (!config.auth->sign_in->user_header.empty() && config.trusted_proxies.empty()) {
@@ -169,15 +177,14 @@ void check_sign_in(const ClusterConfig& config, Mistakes& mistakes) {
                         "could sign in. Expected the address of the proxy that sets the header"});
   }
   for (const KeepRule& rule : config.keep) {
-    const bool is_for_all_lists = matches(rule.channels, std::string(board::kListPrefix) + '*');
     const bool removes = rule.days != 0 || rule.strokes != 0 || rule.idle_days != 0;
-    if (removes && (is_for_all_lists || starts_with(rule.channels, board::kListPrefix))) {
+    if (removes && matches_a_list(rule.channels)) {
       mistakes.push_back({0, "keep",
                           "the rule for " + rule.channels +
                               " would also delete people's lists of their boards. Put this rule before it: "
                               "{channels: \"boards:*\", history_days: 0}"});
     }
-    if (is_for_all_lists) break;  // the first matching rule applies
+    if (matches(rule.channels, std::string(board::kListPrefix) + '*')) break;  // the first matching rule applies
   }
 }
 

@@ -229,7 +229,9 @@ TEST(ConfigYaml, SignInNeedsASecretAndSettingsThatLetItWork) {
     EXPECT_THAT(mistakes_in(with(sign_in)), HasSubstr(error)) << sign_in;
   EXPECT_NO_THROW(
       parse(with("{key: s}\nkeep: [{channels: \"boards:*\", history_days: 0}, {channels: \"*\", days: 9}]")));
-  EXPECT_NO_THROW(parse(with("{key: s}\nkeep: [{channels: \"boards_*\", days: 9}]")));
+  for (const std::string no_list :
+       {"boards_*", "boards:team_archive*", "boards:team", "boards:x*", "boards:", "boards:0123456789abcdef0*"})
+    EXPECT_NO_THROW(parse(with("{key: s}\nkeep: [{channels: \"" + no_list + "\", days: 9}]"))) << no_list;
   EXPECT_NO_THROW(parse(kOneNode + "keep: [{channels: \"boards:a*\", days: 9}]"));
 }
 
