@@ -356,7 +356,7 @@ removed strokes. Run it on each server before the first start of the nodes.
   inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
 
 The exit code is 5 if the folder is damaged or forked, or the backup is empty, was never complete, or was begun after a loss.
-All that is intact is then restored.
+All that is intact is then restored. A data.mdb that was cut short may not open at all, which exits with 1.
 )";
 
 inline constexpr const char* kRetireHelp = R"(Erase the store of a node that was removed from the cluster

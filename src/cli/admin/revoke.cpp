@@ -50,11 +50,15 @@ void require_answer(const std::string& url) {
   if (status != 200) throw std::runtime_error(url + " answers with HTTP " + std::to_string(status));
 }
 
+std::runtime_error unexpected_answer(const HttpAnswer& answer) {
+  return std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+}
+
 /// A revocation ends only the tokens that exist, and a proxy that still knows the person gets her a new one.
 void warn_of_single_sign_on(const RevokeArguments& arguments) {
   const HttpAnswer answer = http_get(parse_url(arguments.url), "/access", kRevokeTimeout, arguments.token);
   if (answer.status == 404) return;  // releases up to 0.4.0 sign nobody in
-  if (answer.status != 200) throw std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+  if (answer.status != 200) throw unexpected_answer(answer);
   if (const auto told = slice_object(answer.body); !told || told->text("sign_in") != "proxy") return;
   std::cerr << "Warning: with single sign-on, a browser signs in again by itself while the proxy accepts its cookie. "
                "To prevent that, see 'Lock somebody out' in docs/operating/whiteboard.md.\n";
@@ -65,8 +69,7 @@ void warn_if_unknown(const RevokeArguments& arguments) {
   const std::string list = "/channels/" + access::list_of(arguments.user) + "/strokes";
   const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
   const auto page = slice_object(answer.body);
-  if (answer.status != 200 || !page)
-    throw std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+  if (answer.status != 200 || !page) throw unexpected_answer(answer);
   if (page->raw("strokes") != "[]") return;
   std::cerr << "Warning: nobody named " << printable_json(json_string(arguments.user)) << " has any boards"
             << (page->flag("complete") ? "" : ", as far as the nodes that answer know")

@@ -503,7 +503,8 @@ class Supervisor {
                 << "/boards\nA text to write together, beside the whiteboard:\n  " << address << "/text\n"
                 << mesh;
     }
-    if (config::is_wildcard(first.client.listen)) std::cout << network_notice(cluster_, local_network_addresses());
+    if (config::is_wildcard(first.client.listen))
+      std::cout << network_notice(first.client.advertise, needs_tokens(), local_network_addresses());
   }
 
   void print_table() const {

@@ -53,10 +53,9 @@ std::string host_to_advertise(const std::string& wanted, const std::vector<std::
   return address->host;
 }
 
-std::string network_notice(const ClusterConfig& cluster, const std::vector<std::string>& addresses) {
-  const Address& own = cluster.nodes.front().client.advertise;
+std::string network_notice(const Address& own, bool needs_tokens, const std::vector<std::string>& addresses) {
   std::string text = "\nThe nodes accept clients from every network of this machine, without encryption.\n";
-  if (cluster.auth && cluster.auth->anonymous.none()) {
+  if (needs_tokens) {
     text +=
         "Anyone who has one of the links above, or overhears it on the network, has its rights.\n"
         "For a phone, open a board at one of these links, click Share, and scan the QR code.\n";

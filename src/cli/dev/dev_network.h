@@ -16,8 +16,8 @@ std::vector<std::string> local_network_addresses();
 /// devices cannot reach `wanted`, and std::runtime_error if there is no address.
 std::string host_to_advertise(const std::string& wanted, const std::vector<std::string>& addresses);
 
-/// For the terminal: who can do what from the network, and what to open on a phone. `cluster` has `auth`. `addresses`: see
-/// local_network_addresses().
-std::string network_notice(const ClusterConfig& cluster, const std::vector<std::string>& addresses);
+/// For the terminal: who can do what from the network, and what to open on a phone. `own`: the address that a node advertises.
+/// `addresses`: see local_network_addresses().
+std::string network_notice(const Address& own, bool needs_tokens, const std::vector<std::string>& addresses);
 
 }  // namespace inkmesh::cli
