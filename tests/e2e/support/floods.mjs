@@ -14,6 +14,9 @@ import { HocuspocusPerson } from './yjs_people.mjs';
 
 const FLOODER = fileURLToPath(new URL('flooder.mjs', import.meta.url));
 
+/** By how much a flood may make the node's memory grow, unless it has a bound of its own. */
+export const GROWTH_MIB = 120;
+
 /**
  * `few`: the connections in the test, enough to cross the limit that the flood aims at. `many`: those in the benchmark.
  * `growthMib`: by how much the node's memory may grow, if not by the default. `limits.memory` bounds it in any case.
@@ -115,7 +118,7 @@ export async function withCanaries(cluster, kind, scene) {
  * @param {{ kind: string, count: number, growthMib?: number, nice?: number }} flood `nice`: is added to that of this process
  * @param {(underWay: Promise<void>) => Promise<unknown>} meanwhile `underWay` resolves when the fixed amount is done
  */
-export async function underFlood(cluster, { kind, count, growthMib = 120, nice = 0 }, meanwhile) {
+export async function underFlood(cluster, { kind, count, growthMib = GROWTH_MIB, nice = 0 }, meanwhile) {
   const [node] = cluster.nodes;
   const limitMib = (await node.status()).memory_limit_bytes / 2 ** 20;
   const connections = Math.min(count, descriptors());
