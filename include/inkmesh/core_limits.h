@@ -23,7 +23,7 @@ struct CoreLimits {
   std::uint64_t inflight_bytes = 8U << 20;     ///< of strokes that were sent to one peer and are not confirmed
   std::uint64_t publish_bytes = 32U << 20;     ///< waiting for the store, when publishes are refused
   std::uint64_t run_bytes = 64U << 20;         ///< waiting for the store, when strokes of peers are refused
-  MonotonicMs rest_ms = 6000;                  ///< the least time that a channel stays in memory after its last stroke
+  MonotonicMs rest_ms = 6000;  ///< how long a channel stays loaded after its last stroke, memory permitting
 };
 
 }  // namespace inkmesh

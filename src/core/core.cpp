@@ -506,6 +506,7 @@ void Core::Parts::on(const StoreFill& event) {
 void Core::Parts::on(const FreeMemory& event) {
   connections.set_free_memory(event.subscriber_bytes);
   publisher.set_memory_full(event.full);
+  logs.set_free_memory(event.subscriber_bytes, interest.size());
   // An eighth of what is free is enough for the latest strokes of drawings in use.
   logs.set_recent_bytes_max(std::clamp(event.subscriber_bytes / 8, core::kRecentBytesMin, core::kRecentBytesMax));
 }

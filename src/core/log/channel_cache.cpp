@@ -17,6 +17,8 @@ constexpr std::size_t kLooksForAll = 200;
 /// Further checks for each channel that was loaded, because a pass over the store must not load faster than rest() evicts.
 constexpr std::size_t kLooksForWoken = 4;
 constexpr std::size_t kPlansPerWrite = 2000;
+/// About the memory of a channel with one origin, including what the parts keep of it.
+constexpr std::uint64_t kChannelBytes = 4096;
 
 }  // namespace
 
@@ -208,6 +210,15 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
 
 // ---- from memory into the store -------------------------------------------------------------------------------------
 
+void ChannelCache::set_free_memory(std::uint64_t free_bytes, std::size_t open_channels) {
+  const std::size_t not_open = awake_.size() - std::min(awake_.size(), open_channels);
+  is_crowded_ = not_open * kChannelBytes > free_bytes / 4;
+}
+
+MonotonicMs ChannelCache::rest_ms() const {
+  return is_crowded_ ? std::min(rest_ms_, kQuietMs) : rest_ms_;
+}
+
 /// A part that refers to a channel may rely on more than its heads.
 bool ChannelCache::is_unused(const ChannelLog& log, std::uint32_t references) {
   if (log.references_ != references || !log.is_known()) return false;
@@ -224,7 +235,7 @@ bool ChannelCache::can_rest(ChannelLog& log, Need need) {
   if (need == Need::in_memory || !is_unused(log, 0) || log.name == kDeletionsChannel) return false;
   if (need == Need::owed) return has_index_;
   if (!log.held() || log.stored_upkeep_ == log.upkeep) return true;
-  if (turn_.ms() >= log.appended_ms_ + rest_ms_ && to_rest_.size() < kPlansPerWrite) to_rest_.emplace_back(&log);
+  if (turn_.ms() >= log.appended_ms_ + rest_ms() && to_rest_.size() < kPlansPerWrite) to_rest_.emplace_back(&log);
   return false;
 }
 
@@ -257,7 +268,7 @@ void ChannelCache::store_plans(const Review& review) {
   }
   const bool is_time = turn_.ms() >= store_plans_ms_ || to_rest_.size() == kPlansPerWrite;
   if (rest_answer_.is_open() || to_rest_.empty() || !is_time) return;
-  store_plans_ms_ = turn_.ms() + rest_ms_;
+  store_plans_ms_ = turn_.ms() + rest_ms();
   resting_items_.items.clear();
   for (const ChannelRef& log : to_rest_) {
     if (review(*log) != Need::none || !is_unused(*log, 1)) continue;

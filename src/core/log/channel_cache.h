@@ -96,6 +96,12 @@ class ChannelCache {
   using Review = std::function<Need(ChannelLog&)>;
   /// Looks at some channels, and puts those to rest that nobody uses. `review(log)` comes first, and tells what the parts need.
   void rest(const Review& review);
+  /// `free_bytes`: see FreeMemory. `open_channels`: those with subscribers here, which cannot be evicted.
+  void set_free_memory(std::uint64_t free_bytes, std::size_t open_channels);
+  /// The channels without subscribers take too much memory, so no part should keep one only in case it is used again.
+  bool is_crowded() const {
+    return is_crowded_;
+  }
   /// All its strokes are committed, and only the given number of ChannelRefs refer to it.
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
   /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
@@ -162,6 +168,7 @@ class ChannelCache {
   void on_looked_up(const std::vector<ChannelRef>& logs, const LookedUp& answer);
   void load(ChannelLog& log, const StoredChannel& stored);
   bool can_rest(ChannelLog& log, Need need);
+  MonotonicMs rest_ms() const;
   void store_plans(const Review& review);
   void erase_leaving();
   void on_given_away(const std::vector<ChannelRef>& logs, const GivenAway& gone);
@@ -169,6 +176,7 @@ class ChannelCache {
   const ClusterMap& cluster_;
   const DeletedChannels& deleted_;
   const MonotonicMs rest_ms_;
+  bool is_crowded_ = false;
   std::function<bool(const Channel&)> has_no_history_;
   Channels channels_;
   SplitMap<std::string_view, ChannelLog*> by_name_{turn_.hash_seed()};

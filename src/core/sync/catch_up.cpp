@@ -15,11 +15,6 @@ constexpr std::size_t kLooksPerTick = 200;
 constexpr std::size_t kSweepPerTick = 2000;
 constexpr MonotonicMs kNever = std::numeric_limits<MonotonicMs>::max();
 
-/// How long the knowledge of a channel that nobody has open is kept. A history page may wait for it for kAnswerMs.
-MonotonicMs keep_ms(const ChannelLog& log) {
-  return log.origins.empty() ? kAnswerMs : kForgetRoundsMs;
-}
-
 bool has_appended(const ChannelLog& log, const Origin& origin, Seq seq) {
   const OriginLog* const ours = log.find(origin);
   return ours != nullptr && ours->appended() >= seq;
@@ -414,6 +409,14 @@ void CatchUp::finish_answer(const ChannelLog& log, State& state, const PullInFli
 
 // ---- by the clock ---------------------------------------------------------------------------------------------------
 
+/// A history page may wait for the state for kAnswerMs. After that, a state with nothing left to pull only saves the next round.
+MonotonicMs CatchUp::forget_ms(const ChannelLog& log, const State& state) const {
+  const bool is_settled =
+      state.complete_round >= state.requested && state.remote_heads.empty() && state.fetching_until_ms == 0;
+  const bool is_early = log.origins.empty() || (is_settled && logs_.is_crowded());
+  return state.used_ms + (is_early ? kAnswerMs : kForgetRoundsMs);
+}
+
 MonotonicMs CatchUp::next_round(const ChannelLog& log, const State& state) const {
   const bool open = interest_.ours(log.hash);
   if (state.complete_round < state.requested || (open && !is_up_to_date(state))) return state.again_ms;
@@ -425,7 +428,7 @@ MonotonicMs CatchUp::next_look(const ChannelLog& log, const State& state) const 
   if (!state.pulls.empty()) return soon_ms;
   if (state.queued) return turn_.ms() + kRoundAgainMs;
   MonotonicMs next_ms = next_round(log, state);
-  if (!interest_.ours(log.hash)) next_ms = std::min(next_ms, state.used_ms + keep_ms(log));
+  if (!interest_.ours(log.hash)) next_ms = std::min(next_ms, forget_ms(log, state));
   for (const auto& [origin, head] : state.remote_heads) {
     // Past its time while the peer is down.
     next_ms = std::min(next_ms, head.due_ms > turn_.ms() ? head.due_ms : turn_.ms() + kRoundAgainMs);
@@ -474,7 +477,7 @@ bool CatchUp::look(ChannelLog& log, State& state) {
   if (!state.running && turn_.ms() >= next_round(log, state)) start_round(log, state);
   if (state.pulls.empty() && !state.queued) pull_remote_heads(log, state);
   const bool idle = state.pulls.empty() && !state.queued && !state.running && !state.finished;
-  return !idle || interest_.ours(log.hash) || turn_.ms() < state.used_ms + keep_ms(log);
+  return !idle || interest_.ours(log.hash) || turn_.ms() < forget_ms(log, state);
 }
 
 }  // namespace inkmesh::core

@@ -170,6 +170,8 @@ class CatchUp : Basics {
   bool is_up_to_date(const State& state) const {
     return state.up_to_date == membership_.sessions();
   }
+  /// When the state may be dropped, unless a client has the channel open.
+  MonotonicMs forget_ms(const ChannelLog& log, const State& state) const;
   /// When the next round begins, unless one runs.
   MonotonicMs next_round(const ChannelLog& log, const State& state) const;
   /// When the channel has something to do next, if nothing happens before.

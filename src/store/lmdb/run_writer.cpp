@@ -179,11 +179,12 @@ void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
   }
 }
 
-/// Values of a quarter to two thirds of a page would leave much of it empty. LMDB gives a page of its own to a value above a half, and an
+/// Values of one to two thirds of a page would leave much of it empty. LMDB gives a page of its own to a value above a half, and an
 /// append that splits a leaf also moves the last old value out of it.
 std::size_t RunWriter::entries_per_run(const RunEntries& entries) const {
+  if (!has_measured_) return kRunEntriesMax;
   const std::size_t bytes = total_bytes(entries);
-  if (!has_measured_ || 3 * bytes >= 2 * fitting_bytes_) return kRunEntriesMax;
+  if (3 * bytes <= fitting_bytes_ || 3 * bytes >= 2 * fitting_bytes_) return kRunEntriesMax;
   const std::size_t runs = 1 + 4 * bytes / fitting_bytes_;
   return std::min(kRunEntriesMax, (entries.size() + runs - 1) / runs);
 }

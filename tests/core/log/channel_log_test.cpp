@@ -103,6 +103,45 @@ TEST_F(ChannelsAtRest, TheNextStrokeGetsTheNextNumber) {
   EXPECT_EQ(core_->status().channels, 1U);
 }
 
+/// A client has drawn, and has then read the history, left the drawing again, or done nothing more.
+TEST_F(ChannelsAtRest, UnusedDrawingsAreEvictedEarlyOnlyIfTheyTakeTooMuchMemory) {
+  const std::vector<std::vector<Event>> uses = {
+      {},
+      {HistoryRequest{1, kDrawing, {}}},
+      {Subscribe{1, 2, kDrawing, {}}, Unsubscribe{1, 3, kDrawing}},
+  };
+  for (std::size_t use = 0; use < uses.size(); ++use) {
+    for (const bool is_short : {false, true}) {
+      SCOPED_TRACE("use " + std::to_string(use) + (is_short ? ", short of memory" : ""));
+      start({"me"});
+      const StrokePtr stroke = draw(1);
+      ASSERT_TRUE(stroke);
+      turn({FreeMemory{is_short ? std::uint64_t{16} << 10 : std::uint64_t{16} << 20}});
+      for (const Read& read : all<Read>(turn(uses[use]))) {
+        ReadDone done;
+        done.ticket = read.ticket;
+        done.strokes = {stroke};
+        turn({done});
+      }
+      run(3000);
+      EXPECT_EQ(core_->status().channels_in_memory, is_short ? 1U : 2U) << "with the deletions";
+      const StrokePtr next = draw(2);
+      ASSERT_TRUE(next);
+      EXPECT_EQ(next->seq, 2U);
+    }
+  }
+}
+
+TEST_F(ChannelsAtRest, OpenDrawingsDoNotCrowdOutOthers) {
+  start({"me"});
+  for (RequestId id = 1; id <= 100; ++id)
+    turn({Subscribe{1, id, "open" + std::to_string(id), {}}});
+  ASSERT_TRUE(draw(1));
+  turn({FreeMemory{std::uint64_t{64} << 10}});
+  run(3000);
+  EXPECT_EQ(core_->status().channels_in_memory, 102U);
+}
+
 TEST_F(ChannelsAtRest, ANewDrawingNeedsNoAnswerOfTheStore) {
   start({"me", "ws1"}, {{"old", kOther, 5, 7, 1}});
   core_->is_slow = true;
