@@ -70,9 +70,11 @@ MonotonicMs RepeatedPublishes::next_ms() const {
 
 // ---- peers are asked ------------------------------------------------------------------------------------------------
 
+/// Peers answer questions faster than rounds, so a round for each would pile up in a flood, with its channel in memory.
 void RepeatedPublishes::ask(Publish publish) {
   ChannelLog& log = logs_.at(publish.channel);
-  catch_up_.request_round(log);
+  const bool has_round = catch_up_.has_room();
+  if (has_round) catch_up_.request_round(log);
   if (const auto same = by_op_.find(key_of(publish)); same != by_op_.end()) {
     questions_.at(same->second).publishes.push_back(std::move(publish));
     return;
@@ -87,6 +89,7 @@ void RepeatedPublishes::ask(Publish publish) {
   question.publishes.push_back(std::move(publish));
   question.asked.insert(peers.begin(), peers.end());
   question.until_ms = turn_.ms() + kHoldRetryMs;
+  question.has_round = has_round;
 }
 
 void RepeatedPublishes::send(NodeIx peer, std::uint64_t request, const Publish& publish) {
@@ -104,6 +107,8 @@ void RepeatedPublishes::on_answer(NodeIx peer, const OpAnswer& answer) {
   const auto question = questions_.find(answer.request);
   if (question == questions_.end() || question->second.asked.erase(peer) == 0) return;
   if (answer.found) {
+    // This node may lack the stroke.
+    if (!question->second.has_round) catch_up_.request_round(logs_.at(question->second.publishes.front().channel));
     publish_again(take(question), KnownOp{answer.origin, answer.seq, answer.ts, answer.data_hash, answer.removed});
   } else if (question->second.asked.empty()) {
     publish_again(take(question), std::nullopt);

@@ -75,6 +75,7 @@ class RepeatedPublishes : Basics {
     std::vector<Publish> publishes;  ///< of one op, at least one
     std::set<NodeIx> asked;          ///< peers that have not answered
     MonotonicMs until_ms = 0;        ///< for a near peer
+    bool has_round = false;          ///< a round of catch-up was requested with it
   };
   using Questions = std::map<std::uint64_t, Question>;
 

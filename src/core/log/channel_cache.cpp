@@ -16,7 +16,10 @@ constexpr std::size_t kLookedAtOnce = 20;
 constexpr std::size_t kLooksForAll = 200;
 /// Further checks for each channel that was loaded, because a pass over the store must not load faster than rest() evicts.
 constexpr std::size_t kLooksForWoken = 4;
-constexpr std::size_t kPlansPerWrite = 2000;
+/// So many plans are stored without waiting for more.
+constexpr std::size_t kPlansWorthAWrite = 2000;
+/// A write may wait for a checkpoint, which takes seconds on a busy node. The next one must take all that have become ready meanwhile.
+constexpr std::size_t kPlansPerWrite = 32'000;
 /// About the memory of a channel with one origin, including what the parts keep of it.
 constexpr std::uint64_t kChannelBytes = 4096;
 
@@ -266,7 +269,7 @@ void ChannelCache::store_plans(const Review& review) {
     }
     resting_.clear();
   }
-  const bool is_time = turn_.ms() >= store_plans_ms_ || to_rest_.size() == kPlansPerWrite;
+  const bool is_time = turn_.ms() >= store_plans_ms_ || to_rest_.size() >= kPlansWorthAWrite;
   if (rest_answer_.is_open() || to_rest_.empty() || !is_time) return;
   store_plans_ms_ = turn_.ms() + rest_ms();
   resting_items_.items.clear();

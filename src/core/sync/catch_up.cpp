@@ -13,6 +13,8 @@ namespace {
 /// Channels that one tick looks at. The others wait for the next one: ticks stay short.
 constexpr std::size_t kLooksPerTick = 200;
 constexpr std::size_t kSweepPerTick = 2000;
+/// A busy node finishes about so many rounds in half of kAnswerMs.
+constexpr std::size_t kLongQueue = 1000;
 constexpr MonotonicMs kNever = std::numeric_limits<MonotonicMs>::max();
 
 bool has_appended(const ChannelLog& log, const Origin& origin, Seq seq) {
@@ -106,6 +108,10 @@ CatchUp::Round CatchUp::request_round(ChannelLog& log) {
   if (!state.running) start_round(log, state);
   plan_look(log, state);
   return state.requested;
+}
+
+bool CatchUp::has_room() const {
+  return queue_.size() < kLongQueue;
 }
 
 std::vector<NodeIx> CatchUp::holders(const ChannelLog& log) const {

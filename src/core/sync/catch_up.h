@@ -50,6 +50,8 @@ class CatchUp : Basics {
   /// A subscriber, a history page or a repeated publish needs the channel complete as it is now. The round whose end
   /// answers that.
   Round request_round(ChannelLog& log);
+  /// False while so many rounds wait for a pull that nobody should request one only to save work later.
+  bool has_room() const;
 
   /// True once every stroke that was acknowledged before the round was requested is appended here.
   bool complete(const ChannelLog& log, Round round) const;

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -43,15 +44,19 @@ struct PublishTest : testing::Test {
     turn({frame_of("ws1", {StrokeRun{{stroke}, false}})});
     return {all<Append>(effects).at(0).ticket};
   }
-  /// The questions that the turn sent to the peer.
-  std::vector<OpQuery> questions() const {
-    std::vector<OpQuery> questions;
-    for (const SendFrame& sent : all<SendFrame>(effects)) {
-      for (const LinkMessage& message : sent.frame.messages) {
-        if (const auto* question = std::get_if<OpQuery>(&message)) questions.push_back(*question);
+  /// What the turn sent to the peer.
+  template <typename Message>
+  std::vector<Message> sent() const {
+    std::vector<Message> found;
+    for (const SendFrame& frame : all<SendFrame>(effects)) {
+      for (const LinkMessage& message : frame.frame.messages) {
+        if (const auto* one = std::get_if<Message>(&message)) found.push_back(*one);
       }
     }
-    return questions;
+    return found;
+  }
+  std::vector<OpQuery> questions() const {
+    return sent<OpQuery>();
   }
   /// The answer to the turn's first question.
   OpAnswer unknown_to_peer() const {
@@ -84,6 +89,27 @@ TEST_F(PublishTest, ARepeatedPublishOfAStrokeThatAPeerHasIsNotStoredAgain) {
   EXPECT_FALSE(first<Append>(effects));
   EXPECT_EQ(core.status().pending_acks, 1U) << "it waits for a second copy";
   EXPECT_EQ(core.status().duplicates, 1U);
+}
+
+TEST_F(PublishTest, RetriesDoNotPileUpRoundsButAKnownStrokeIsStillPulled) {
+  constexpr Op kRetries = 2000;
+  std::vector<Event> retries;
+  for (Op op = 1; op <= kRetries; ++op)
+    retries.emplace_back(Publish{1, op, "drawing" + std::to_string(op), "ann", op, "{}", true});
+  turn(std::move(retries));
+  ASSERT_EQ(questions().size(), kRetries);
+  std::vector<LinkMessage> answers = {OpAnswer{questions().back().request, true, kPeer, 7, 1, data_hash("{}")}};
+  std::set<Channel> pulled;
+  do {
+    for (const Pull& pull : sent<Pull>()) {
+      pulled.insert(pull.channel);
+      answers.emplace_back(PullDone{pull.request, pull.channel, {}});
+    }
+    turn({frame_of("ws1", std::exchange(answers, {}))});
+  } while (!sent<Pull>().empty());
+  EXPECT_LT(pulled.size(), 1300U);
+  EXPECT_EQ(pulled.count("drawing1"), 1U);
+  EXPECT_EQ(pulled.count("drawing2000"), 1U);
 }
 
 TEST_F(PublishTest, ARepeatedPublishThatNoNodeKnowsIsStoredOnce) {

@@ -132,6 +132,27 @@ TEST_F(ChannelsAtRest, UnusedDrawingsAreEvictedEarlyOnlyIfTheyTakeTooMuchMemory)
   }
 }
 
+TEST_F(ChannelsAtRest, AllDrawingsThatBecameReadyDuringASlowWriteAreInTheNextOne) {
+  constexpr Op kDrawings = 7000;
+  start({"me"});
+  std::vector<Event> publishes;
+  for (Op op = 1; op <= kDrawings; ++op)
+    publishes.emplace_back(Publish{1, op, "drawing" + std::to_string(op), "ann", op, "{}", false, std::nullopt});
+  for (const Append& append : all<Append>(turn(std::move(publishes))))
+    turn({Committed{append.ticket}});
+  core_->is_slow = true;
+  const auto write_in = [](const Effects& effects) {
+    std::vector<AskIndex> writes = all<AskIndex>(effects);
+    const auto reads = [](const AskIndex& ask) { return !std::holds_alternative<PutToRest>(ask.query); };
+    writes.erase(std::remove_if(writes.begin(), writes.end(), reads), writes.end());
+    return writes.at(0);
+  };
+  const AskIndex slow = write_in(run(17'000));
+  turn({IndexAnswered{slow.ticket, PutToRestDone{true}}});
+  const AskIndex next = write_in(run(50));
+  EXPECT_EQ(std::get<PutToRest>(slow.query).items.size() + std::get<PutToRest>(next.query).items.size(), kDrawings);
+}
+
 TEST_F(ChannelsAtRest, OpenDrawingsDoNotCrowdOutOthers) {
   start({"me"});
   for (RequestId id = 1; id <= 100; ++id)
