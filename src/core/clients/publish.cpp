@@ -85,6 +85,10 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
   // A publish that only removes makes room.
   const bool no_room = publish.data.empty() ? fill_.refuse_removals : fill_.refuse_publishes;
   if (auto refused = refusal(no_room || out_of_space())) return std::move(*refused);
+  // Otherwise a flood of new drawings would use up the memory, and the strokes of people who draw would be refused too.
+  if (!logs_.has_room_for(log) && !interest_.ours(log.hash)) {
+    return Refusal{ErrorCode::unavailable, "the node is short of memory for more drawings", 500};
+  }
   if (logs_.lacks_own(log)) {
     return Refusal{ErrorCode::unavailable,
                    "the node needs the drawing from its homes first, and none has answered; use another node",

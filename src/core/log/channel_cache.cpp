@@ -14,6 +14,7 @@ namespace {
 /// One call of rest() checks a fixed number of channels plus a fraction of all, so that it reaches each within 10 s.
 constexpr std::size_t kLookedAtOnce = 20;
 constexpr std::size_t kLooksForAll = 200;
+constexpr std::size_t kLooksForCrowd = 50;
 /// Further checks for each channel that was loaded, because a pass over the store must not load faster than rest() evicts.
 constexpr std::size_t kLooksForWoken = 4;
 /// So many plans are stored without waiting for more.
@@ -215,11 +216,16 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
 
 void ChannelCache::set_free_memory(std::uint64_t free_bytes, std::size_t open_channels) {
   const std::size_t not_open = awake_.size() - std::min(awake_.size(), open_channels);
-  is_crowded_ = not_open * kChannelBytes > free_bytes / 4;
+  crowd_ = not_open * kChannelBytes > free_bytes / 4 ? not_open : 0;
+  has_free_memory_ = free_bytes != 0;
+}
+
+bool ChannelCache::has_room_for(const ChannelLog& log) const {
+  return has_free_memory_ || log.appended_ms_ != 0 || to_rest_.size() + resting_.size() < kPlansWorthAWrite;
 }
 
 MonotonicMs ChannelCache::rest_ms() const {
-  return is_crowded_ ? std::min(rest_ms_, kQuietMs) : rest_ms_;
+  return is_crowded() ? std::min(rest_ms_, kQuietMs) : rest_ms_;
 }
 
 /// A part that refers to a channel may rely on more than its heads.
@@ -245,7 +251,8 @@ bool ChannelCache::can_rest(ChannelLog& log, Need need) {
 void ChannelCache::rest(const Review& review) {
   store_plans(review);
   erase_leaving();
-  const std::size_t some = kLookedAtOnce + awake_.size() / kLooksForAll + kLooksForWoken * std::exchange(woken_, 0);
+  const std::size_t some = kLookedAtOnce + awake_.size() / kLooksForAll + crowd_ / kLooksForCrowd +
+                           kLooksForWoken * std::exchange(woken_, 0);
   for (std::size_t left = std::min(awake_.size(), some); left > 0; --left) {
     ChannelLog* const log = awake_.front();
     awake_.pop_front();

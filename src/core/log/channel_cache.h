@@ -100,8 +100,10 @@ class ChannelCache {
   void set_free_memory(std::uint64_t free_bytes, std::size_t open_channels);
   /// The channels without subscribers take too much memory, so no part should keep one only in case it is used again.
   bool is_crowded() const {
-    return is_crowded_;
+    return crowd_ != 0;
   }
+  /// False if a stroke would keep one more channel in memory while none is free, and thousands wait for the store to be evicted.
+  bool has_room_for(const ChannelLog& log) const;
   /// All its strokes are committed, and only the given number of ChannelRefs refer to it.
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
   /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
@@ -176,7 +178,8 @@ class ChannelCache {
   const ClusterMap& cluster_;
   const DeletedChannels& deleted_;
   const MonotonicMs rest_ms_;
-  bool is_crowded_ = false;
+  std::size_t crowd_ = 0;  ///< the channels without subscribers, if they take too much memory
+  bool has_free_memory_ = true;
   std::function<bool(const Channel&)> has_no_history_;
   Channels channels_;
   SplitMap<std::string_view, ChannelLog*> by_name_{turn_.hash_seed()};

@@ -84,6 +84,24 @@ class ChannelsAtRest : public testing::Test {
     return append->items.front().stroke;
   }
 
+  static AskIndex write_in(const Effects& effects) {
+    std::vector<AskIndex> writes = all<AskIndex>(effects);
+    const auto reads = [](const AskIndex& ask) { return !std::holds_alternative<PutToRest>(ask.query); };
+    writes.erase(std::remove_if(writes.begin(), writes.end(), reads), writes.end());
+    return writes.at(0);
+  }
+
+  /// Stores a stroke in each of so many new drawings, and waits until all could be evicted. Returns the unanswered write for the first ones.
+  AskIndex flood_slow_store(Op drawings) {
+    std::vector<Event> publishes;
+    for (Op op = 1; op <= drawings; ++op)
+      publishes.emplace_back(Publish{1, op, "drawing" + std::to_string(op), "ann", op, "{}", false, std::nullopt});
+    for (const Append& append : all<Append>(turn(std::move(publishes))))
+      turn({Committed{append.ticket}});
+    core_->is_slow = true;
+    return write_in(run(17'000));
+  }
+
   std::unique_ptr<IndexedCore> core_;
   MonotonicMs ms_ = 1000;
   std::uint64_t hash_ = 0;
@@ -135,22 +153,35 @@ TEST_F(ChannelsAtRest, UnusedDrawingsAreEvictedEarlyOnlyIfTheyTakeTooMuchMemory)
 TEST_F(ChannelsAtRest, AllDrawingsThatBecameReadyDuringASlowWriteAreInTheNextOne) {
   constexpr Op kDrawings = 7000;
   start({"me"});
-  std::vector<Event> publishes;
-  for (Op op = 1; op <= kDrawings; ++op)
-    publishes.emplace_back(Publish{1, op, "drawing" + std::to_string(op), "ann", op, "{}", false, std::nullopt});
-  for (const Append& append : all<Append>(turn(std::move(publishes))))
-    turn({Committed{append.ticket}});
-  core_->is_slow = true;
-  const auto write_in = [](const Effects& effects) {
-    std::vector<AskIndex> writes = all<AskIndex>(effects);
-    const auto reads = [](const AskIndex& ask) { return !std::holds_alternative<PutToRest>(ask.query); };
-    writes.erase(std::remove_if(writes.begin(), writes.end(), reads), writes.end());
-    return writes.at(0);
-  };
-  const AskIndex slow = write_in(run(17'000));
+  const AskIndex slow = flood_slow_store(kDrawings);
   turn({IndexAnswered{slow.ticket, PutToRestDone{true}}});
   const AskIndex next = write_in(run(50));
   EXPECT_EQ(std::get<PutToRest>(slow.query).items.size() + std::get<PutToRest>(next.query).items.size(), kDrawings);
+}
+
+TEST_F(ChannelsAtRest, WithoutMemoryAFloodOfNewDrawingsIsRefusedBeforePeopleWhoDraw) {
+  start({"me"});
+  auto is_taken = [this, op = Op{100'000}](const Channel& channel) mutable {
+    ++op;
+    const Effects effects = turn({Publish{1, op, channel, "ann", op, "{}", false, std::nullopt}});
+    if (const auto error = first<SendError>(effects)) {
+      EXPECT_EQ(error->code, ErrorCode::unavailable);
+    }
+    return first<Append>(effects).has_value();
+  };
+  turn({Subscribe{1, 1, "open", {}}, FreeMemory{0}});
+  EXPECT_TRUE(is_taken("new1")) << "eviction keeps up";
+  turn({FreeMemory{std::uint64_t{1} << 30}});
+  const AskIndex slow = flood_slow_store(3000);
+  EXPECT_TRUE(is_taken("new2")) << "there is memory";
+  turn({FreeMemory{0}});
+  EXPECT_FALSE(is_taken("new3"));
+  EXPECT_TRUE(is_taken("new2")) << "it is loaded anyway";
+  EXPECT_TRUE(is_taken("open"));
+  core_->is_slow = false;
+  turn({IndexAnswered{slow.ticket, PutToRestDone{true}}});
+  run(3000);
+  EXPECT_TRUE(is_taken("new3"));
 }
 
 TEST_F(ChannelsAtRest, OpenDrawingsDoNotCrowdOutOthers) {
