@@ -167,7 +167,9 @@ TEST_F(ChannelsAtRest, WithoutMemoryAFloodOfNewDrawingsIsRefusedBeforePeopleWhoD
     if (const auto error = first<SendError>(effects)) {
       EXPECT_EQ(error->code, ErrorCode::unavailable);
     }
-    return first<Append>(effects).has_value();
+    const auto append = first<Append>(effects);
+    if (append) turn({Committed{append->ticket}});
+    return append.has_value();
   };
   turn({Subscribe{1, 1, "open", {}}, FreeMemory{0}});
   EXPECT_TRUE(is_taken("new1")) << "eviction keeps up";
