@@ -38,6 +38,18 @@ std::optional<T> first(const Effects& effects) {
   return found.empty() ? std::nullopt : std::optional(std::move(found.front()));
 }
 
+/// The messages of this type in all frames to peers.
+template <typename Message>
+std::vector<Message> sent(const Effects& effects) {
+  std::vector<Message> found;
+  for (const SendFrame& frame : all<SendFrame>(effects)) {
+    for (const LinkMessage& message : frame.frame.messages) {
+      if (const auto* one = std::get_if<Message>(&message)) found.push_back(*one);
+    }
+  }
+  return found;
+}
+
 /// True if the message asks the peer for its heads in the channel.
 inline bool asks_for_heads(const LinkMessage& message, const Channel& channel) {
   const auto* const heads = std::get_if<Heads>(&message);

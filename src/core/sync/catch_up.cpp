@@ -204,9 +204,23 @@ void CatchUp::start_queued() {
     queue_.pop_front();
     State& state = states_[&log];
     state.queued = false;
-    if (state.pulls.empty()) advance(log, state);
+    if (!state.pulls.empty()) continue;
+    if (is_wanted(log, state) || !state.remote_heads.empty()) {
+      advance(log, state);
+    } else {
+      abandon_round(log, state);
+    }
   }
   starting_queued_ = false;
+}
+
+/// Clients can request rounds faster than peers answer. So the queue holds only what is still wanted, instead of every channel that
+/// was ever opened.
+void CatchUp::abandon_round(ChannelLog& log, State& state) {
+  state.running = false;
+  state.holders.clear();
+  state.requested = state.complete_round;
+  plan_look(log, state);
 }
 
 void CatchUp::advance(ChannelLog& log, State& state) {
@@ -415,12 +429,17 @@ void CatchUp::finish_answer(const ChannelLog& log, State& state, const PullInFli
 
 // ---- by the clock ---------------------------------------------------------------------------------------------------
 
-/// A history page may wait for the state for kAnswerMs. After that, a state with nothing left to pull only saves the next round.
+/// A history page may wait for the state for kAnswerMs, and a starting node waits longer for the deletions. After that, a state with
+/// nothing left to pull only saves the next round.
 MonotonicMs CatchUp::forget_ms(const ChannelLog& log, const State& state) const {
   const bool is_settled =
       state.complete_round >= state.requested && state.remote_heads.empty() && state.fetching_until_ms == 0;
   const bool is_early = log.origins.empty() || (is_settled && logs_.is_crowded());
-  return state.used_ms + (is_early ? kAnswerMs : kForgetRoundsMs);
+  return state.used_ms + (is_early && log.name != kDeletionsChannel ? kAnswerMs : kForgetRoundsMs);
+}
+
+bool CatchUp::is_wanted(const ChannelLog& log, const State& state) const {
+  return interest_.ours(log.hash) || turn_.ms() < forget_ms(log, state);
 }
 
 MonotonicMs CatchUp::next_round(const ChannelLog& log, const State& state) const {
@@ -483,7 +502,7 @@ bool CatchUp::look(ChannelLog& log, State& state) {
   if (!state.running && turn_.ms() >= next_round(log, state)) start_round(log, state);
   if (state.pulls.empty() && !state.queued) pull_remote_heads(log, state);
   const bool idle = state.pulls.empty() && !state.queued && !state.running && !state.finished;
-  return !idle || interest_.ours(log.hash) || turn_.ms() < forget_ms(log, state);
+  return !idle || is_wanted(log, state);
 }
 
 }  // namespace inkmesh::core

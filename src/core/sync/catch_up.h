@@ -48,7 +48,8 @@ class CatchUp : Basics {
   using Round = std::uint64_t;
 
   /// A subscriber, a history page or a repeated publish needs the channel complete as it is now. The round whose end
-  /// answers that.
+  /// answers that. If the channel is not open, a round that finds no free pull within kForgetRoundsMs (kAnswerMs for a channel
+  /// without strokes) is dropped.
   Round request_round(ChannelLog& log);
   /// False while so many rounds wait for a pull that nobody should request one only to save work later.
   bool has_room() const;
@@ -159,6 +160,7 @@ class CatchUp : Basics {
 
   void queue(ChannelLog& log, State& state);
   void start_queued();
+  void abandon_round(ChannelLog& log, State& state);
   void advance(ChannelLog& log, State& state);
   void pull_from_holders(ChannelLog& log, State& state);
   void pull_remote_heads(ChannelLog& log, State& state);
@@ -174,6 +176,8 @@ class CatchUp : Basics {
   }
   /// When the state may be dropped, unless a client has the channel open.
   MonotonicMs forget_ms(const ChannelLog& log, const State& state) const;
+  /// A client has the channel open, or somebody may still wait for a round.
+  bool is_wanted(const ChannelLog& log, const State& state) const;
   /// When the next round begins, unless one runs.
   MonotonicMs next_round(const ChannelLog& log, const State& state) const;
   /// When the channel has something to do next, if nothing happens before.

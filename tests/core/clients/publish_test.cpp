@@ -44,19 +44,8 @@ struct PublishTest : testing::Test {
     turn({frame_of("ws1", {StrokeRun{{stroke}, false}})});
     return {all<Append>(effects).at(0).ticket};
   }
-  /// What the turn sent to the peer.
-  template <typename Message>
-  std::vector<Message> sent() const {
-    std::vector<Message> found;
-    for (const SendFrame& frame : all<SendFrame>(effects)) {
-      for (const LinkMessage& message : frame.frame.messages) {
-        if (const auto* one = std::get_if<Message>(&message)) found.push_back(*one);
-      }
-    }
-    return found;
-  }
   std::vector<OpQuery> questions() const {
-    return sent<OpQuery>();
+    return sent<OpQuery>(effects);
   }
   /// The answer to the turn's first question.
   OpAnswer unknown_to_peer() const {
@@ -101,12 +90,12 @@ TEST_F(PublishTest, RetriesDoNotPileUpRoundsButAKnownStrokeIsStillPulled) {
   std::vector<LinkMessage> answers = {OpAnswer{questions().back().request, true, kPeer, 7, 1, data_hash("{}")}};
   std::set<Channel> pulled;
   do {
-    for (const Pull& pull : sent<Pull>()) {
+    for (const Pull& pull : sent<Pull>(effects)) {
       pulled.insert(pull.channel);
       answers.emplace_back(PullDone{pull.request, pull.channel, {}});
     }
     turn({frame_of("ws1", std::exchange(answers, {}))});
-  } while (!sent<Pull>().empty());
+  } while (!sent<Pull>(effects).empty());
   EXPECT_LT(pulled.size(), 1300U);
   EXPECT_EQ(pulled.count("drawing1"), 1U);
   EXPECT_EQ(pulled.count("drawing2000"), 1U);

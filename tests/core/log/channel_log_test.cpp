@@ -53,16 +53,6 @@ class ChannelsAtRest : public testing::Test {
     return all_effects;
   }
 
-  template <typename Message>
-  static std::vector<Message> sent(const Effects& effects) {
-    std::vector<Message> found;
-    for (const SendFrame& frame : all<SendFrame>(effects)) {
-      for (const LinkMessage& message : frame.frame.messages) {
-        if (const auto* one = std::get_if<Message>(&message)) found.push_back(*one);
-      }
-    }
-    return found;
-  }
   /// The heads of the drawing that the node confirms or offers.
   template <typename Entry>
   static std::optional<Entry> told(const Effects& effects) {
