@@ -73,6 +73,12 @@ it('two windows draw while a node stops and returns, and the drawing survives do
   await windows[0].draw('r', [300, 300], [400, 400]);
   await allHold(windows, 1);
 
+  // The balancer now passes every request to the node without a window.
+  const mesh = await browser.newPage();
+  await mesh.goto(`${BALANCER}/mesh`);
+  await mesh.getByText('All 3 nodes answer').waitFor();
+  await mesh.close();
+
   const { node } = await windows[1].state();
   await compose(`stop ${node}`);
   await windows[1].draw('o', [500, 300], [600, 400]);

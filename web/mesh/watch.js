@@ -3,8 +3,6 @@ import { NodeList, httpUrl, webSocketUrl } from '../client/node_list.js';
 
 const ANSWER_MS = 1_500;
 const KEPT_MS = 5_000; // rates are means over this time
-/** A load balancer passes each question to one of its nodes, so their answers are used for longer. */
-const SHARED_MS = 15_000;
 
 /**
  * @typedef {object} Answer
@@ -59,17 +57,22 @@ export class Watch {
       asked.add(entry.id);
       questions.push(this.#ask(entry));
     }
+    // A load balancer may pass every request to its least busy node, which then relays the status of the others.
+    for (const { id, isShared } of this.nodes.values()) {
+      if (isShared) questions.push(this.#ask(this.#list.entries[0], id));
+    }
     await Promise.all(questions);
     const now = this.#now();
     for (const node of this.nodes.values()) {
-      const keptMs = node.isShared ? SHARED_MS : KEPT_MS;
-      while (node.answers.length > 1 && node.answers[0].at < now - keptMs) node.answers.shift();
-      if (node.isShared && node.answers.length && node.answers.at(-1).at < now - SHARED_MS) node.answers = [];
+      while (node.answers.length > 1 && node.answers[0].at < now - KEPT_MS) node.answers.shift();
+      if (node.isShared && node.answers.length && node.answers.at(-1).at < now - KEPT_MS) node.answers = [];
     }
   }
 
-  async #ask(entry) {
+  /** A failure to relay the status of the node `relayed` says nothing about the node at this address. */
+  async #ask(entry, relayed) {
     const url = new URL(httpUrl(entry.url, 'status'));
+    if (relayed) url.searchParams.set('node', relayed);
     if (this.#channel) url.searchParams.set('channel', this.#channel);
     const headers = this.token ? { Authorization: `Bearer ${this.token}` } : {};
     let answer;
@@ -78,8 +81,10 @@ export class Watch {
       answer = await this.#fetch(url, { headers, cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS) });
       status = await answer.json();
     } catch (error) {
-      return this.#miss(entry, error.name === 'TimeoutError');
+      if (!relayed) this.#miss(entry, error.name === 'TimeoutError');
+      return;
     }
+    if (relayed && !answer.ok) return;
     this.needsToken = answer.status === 401 || (answer.ok && status.ready === undefined);
     if (answer.ok && !this.needsToken) this.#take(entry, status);
     else this.#miss(entry, false);
@@ -105,6 +110,7 @@ export class Watch {
     const node = this.nodes.get(status.node);
     if (!node) return; // it is not in the cluster file of the node that answered last
     if (!node.isShared) entry.id = node.id;
+    if (node.isShared && node.isNew) return; // a second answer in one poll would hide the strokes since the last poll
     if (node.answers.length && node.answers.at(-1).status.epoch !== status.epoch) node.answers = [];
     node.answers.push({ at: this.#now(), status });
     node.isNew = true;

@@ -229,7 +229,7 @@ test('what happened: a node dies, starts again, is cut off, and comes back', () 
 function fakeFetch(nodes, asked = []) {
   return async (url, { headers }) => {
     asked.push(`${url}`);
-    const [status, body] = await nodes[new URL(url).hostname](headers.Authorization);
+    const [status, body] = await nodes[new URL(url).hostname](headers.Authorization, url.searchParams);
     return { ok: status === 200, status, json: async () => body };
   };
 }
@@ -277,11 +277,35 @@ test('behind a load balancer, each answer counts for the node that gave it', asy
   const balancer = { 'draw.test': () => [200, { ...statusOf(IDS[turn++ % 3]), nodes }] };
   let now = 0;
   const watch = new Watch('http://draw.test/mesh', { fetch: fakeFetch(balancer), now: () => (now += 1_000) });
-  for (let i = 0; i < 3; ++i) await watch.poll();
+  for (let i = 0; i < 2; ++i) await watch.poll();
   assert.deepEqual(
     [...watch.nodes.values()].map(({ answers }) => answers.length),
-    [1, 1, 1],
+    [2, 1, 1],
   );
+});
+
+test('a load balancer that always picks the same node hides no other node, and a dead one falls silent', async () => {
+  const nodes = IDS.map((id) => ({ id, client: 'http://draw.test' }));
+  const dead = new Set();
+  const ws3 = (_, query) => {
+    const id = query.get('node') ?? 'ws3';
+    return dead.has(id) ? [504, { message: 'unreachable' }] : [200, { ...statusOf(id), nodes }];
+  };
+  let now = 0;
+  const watch = new Watch('http://draw.test/mesh', { fetch: fakeFetch({ 'draw.test': ws3 }), now: () => now });
+  const answersAfter = async (seconds) => {
+    for (let i = 0; i < seconds; ++i) {
+      now += 1_000;
+      await watch.poll();
+    }
+    return [...watch.nodes.values()].map(({ answers }) => answers.length);
+  };
+  assert.deepEqual(await answersAfter(20), [6, 6, 6]);
+  dead.add('ws1');
+  assert.deepEqual(await answersAfter(6), [0, 6, 6]);
+  assert.equal(watch.needsToken, false);
+  dead.clear();
+  assert.deepEqual(await answersAfter(1), [1, 6, 6]);
 });
 
 test('with tokens, the page asks for one and uses it', async () => {
