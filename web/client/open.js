@@ -49,6 +49,8 @@ export async function open(channel, { user, layer, ...options } = {}) {
   const settings = { client, ...outside, ...(await layer?.(outside)) };
   const { storage } = settings;
   const inkmesh = new InkmeshClient(settings);
+  // A first application seldom listens for this, and would only show an empty drawing.
+  inkmesh.on('unauthorized', ({ message }) => console.warn('inkmesh:', message));
   // With a token, another person may be next at this browser.
   const isOwn = () => user || !inkmesh._token._given;
   const mayKeepCopy = storage && isOwn();

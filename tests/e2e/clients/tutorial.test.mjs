@@ -141,6 +141,19 @@ it('the tutorial, from start to end', async (t) => {
   assert.deepEqual(errors.flat(), []);
 });
 
+it('the app in the README says in the console that the cluster of the tutorial wants a token', async (t) => {
+  const { dev, urls } = await startDev(home, 'tokens', { nodes: 1, options: ['--tokens'] });
+  t.after(() => dev.stop());
+  const file = path.join(home, 'refused.html');
+  await writeFile(file, await example('README.md', '<canvas', urls));
+  const page = await browser.newPage();
+  t.after(() => page.close());
+  const messages = [];
+  page.on('console', (message) => messages.push(message.text()));
+  await page.goto(pathToFileURL(file).href);
+  await until('the console says why', () => messages.includes('inkmesh: unauthorized: a token is required'));
+});
+
 it('the app in the README has ten lines, and runs from a file', async (t) => {
   const { dev, urls } = await startDev(home, 'readme', { nodes: 1 });
   t.after(() => dev.stop());
