@@ -29,7 +29,8 @@ inline constexpr const char* kFooter =
     "the\n"
     "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
     "Exit codes: 0 success, 1 failure, 2 an error in the command line or in the cluster file,\n"
-    "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' exits with 1),\n"
+    "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' exits with 1;\n"
+    "'inkmesh tail --once' and 'inkmesh clear' exit with 0, unless another channel was probably meant),\n"
     "4 and 5 'inkmesh status --check' or 'inkmesh backup --check' has found problems, or cannot tell,\n"
     "5 also: a backup, or the output of 'inkmesh list' or 'inkmesh changes', may be incomplete,\n"
     "70 a node stopped at once, because continuing could have lost or duplicated strokes.";

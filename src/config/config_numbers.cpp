@@ -61,7 +61,7 @@ bool is_implied(const Number& number, const LimitSettings& limits) {
     return limits.publish_per_s == defaults.publish_per_s &&
            limits.back_end_publish_per_s == defaults.back_end_publish_per_s;
   }
-  return number.get() < number.min;  // chosen when the node starts
+  return number.get() == number.standard && number.standard < number.min;  // chosen when the node starts
 }
 
 }  // namespace inkmesh::config

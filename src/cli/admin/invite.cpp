@@ -31,7 +31,11 @@ void require_plain_name(const std::string& name) {
 
 std::string invite_config(const std::string& given) {
   if (!given.empty()) return given;
-  return ::access(kServiceConfig, F_OK) == 0 ? kServiceConfig : "cluster.yaml";
+  for (const char* path : {kServiceConfig, "cluster.yaml"}) {
+    if (::access(path, F_OK) == 0) return path;
+  }
+  throw UsageError(std::string("found neither ") + kServiceConfig + " nor cluster.yaml. " +
+                   "Name the cluster file with --config: that of inkmesh dev is data/dev/cluster.yaml");
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include <fstream>
 #include <iostream>
 #include <limits>
+#include <map>
 #include <stdexcept>
 #include <utility>
 
@@ -106,6 +107,20 @@ constexpr int kExecFailed = 127;
   ::_exit(kExecFailed);
 }
 
+/// Applies the rules for cluster files. An error names the option, because the user has not written the file.
+ClusterConfig checked(const ClusterConfig& cluster, const std::string& path) {
+  const std::map<std::string, std::string> option_of = {
+      {"ack", "--ack"}, {"replicas", "--replicas"}, {"storage.map_size", "--map-size"}};
+  try {
+    return config::parse_cluster(config::to_yaml(cluster), path);
+  } catch (const config::ConfigError& error) {
+    const config::ConfigMistake& first = error.mistakes().front();
+    const auto option = option_of.find(first.key);
+    if (option == option_of.end()) throw;
+    throw UsageError(option->second + ": " + first.text);
+  }
+}
+
 }  // namespace
 
 ClusterConfig plan_cluster(const DevArguments& arguments) {
@@ -143,8 +158,7 @@ ClusterConfig plan_cluster(const DevArguments& arguments) {
     }
     cluster.nodes.push_back({"ws" + std::to_string(i + 1), client, loopback(gossip + i), loopback(mesh + i)});
   }
-  // Reading it back applies the rules for cluster files.
-  return config::parse_cluster(config::to_yaml(cluster), arguments.folder + "/cluster.yaml");
+  return checked(cluster, arguments.folder + "/cluster.yaml");
 }
 
 std::vector<std::string> ports_in_use(const ClusterConfig& cluster) {
@@ -284,12 +298,14 @@ class Signals {
 Descriptor lock_folder(const std::string& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) throw std::runtime_error(folder + ": " + error.message());
+  const std::string remedy = ". Choose a folder that this user may write with --data.";
+  if (error) throw std::runtime_error(folder + ": " + error.message() + remedy);
   const std::string path = folder + "/dev.lock";
   Descriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
-  if (!lock) throw std::runtime_error(path + ": " + std::strerror(errno));
+  if (!lock) throw std::runtime_error(path + ": " + std::strerror(errno) + remedy);
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
-  throw std::runtime_error(folder + " is in use by another inkmesh dev; choose another --data");
+  throw std::runtime_error(folder + " is in use by another inkmesh dev. Stop that one with Ctrl-C, " +
+                           "or run both with different --data and --port.");
 }
 
 struct DevNode {
@@ -611,6 +627,7 @@ class Supervisor {
 }  // namespace
 
 int run_dev(const DevArguments& given) {
+  if (given.folder.empty()) throw UsageError("--data: expected the path of a folder, found nothing");
   DevArguments arguments = given;
   std::error_code error;
   arguments.folder = std::filesystem::weakly_canonical(std::filesystem::absolute(given.folder), error).string();

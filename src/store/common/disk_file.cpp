@@ -84,9 +84,9 @@ std::string advice(int error, const std::string& path) {
     case EACCES:
     case EPERM: {
       const std::string folder = std::filesystem::absolute(path).parent_path().string();
-      return ". This node runs as the user " + own_user() + ", and " + path +
-             " belongs to another one, as after a restore by root. Run `chown -R " + own_user() + ": " + folder +
-             "`, and start the node again.";
+      return ". This node runs as the user " + own_user() + ", who may not write " + path +
+             ", as after a restore by root or a copy from read-only media. Run `chown -R " + own_user() + ": " +
+             folder + "` and `chmod -R u+rwX " + folder + "`, and start the node again.";
     }
     case EROFS:
       return ". Its file system is read-only, as the kernel makes it after a disk error. Nothing that was "

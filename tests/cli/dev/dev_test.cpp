@@ -68,8 +68,18 @@ TEST(Dev, AckIsTwoWherePossible) {
   arguments.replicas = 0;
   EXPECT_EQ(plan_cluster(arguments).ack, 1U);
   arguments.ack = 2;
-  EXPECT_THAT(refusal_of(arguments), HasSubstr("ack: expected a whole number from 1 to 1"));
+  EXPECT_THAT(refusal_of(arguments), testing::StartsWith("--ack: expected a whole number from 1 to 1"));
   EXPECT_EQ(plan_cluster(arguments_of(1, 8081)).ack, 1U);
+}
+
+TEST(Dev, AMapSizeOutOfRangeIsRefusedAndNotReplacedByTheDefault) {
+  DevArguments arguments = arguments_of(3, 8081);
+  for (const char* size : {"0", "4KiB", "1023KiB", "32TiB"}) {
+    arguments.map_size = size;
+    EXPECT_THAT(refusal_of(arguments), testing::StartsWith("--map-size: expected")) << size;
+  }
+  arguments.map_size = "1MiB";
+  EXPECT_EQ(plan_cluster(arguments).storage.map_size_bytes, 1U << 20);
 }
 
 TEST(Dev, FindsPortsInUse) {

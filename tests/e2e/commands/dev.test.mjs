@@ -129,6 +129,9 @@ describe('inkmesh dev', () => {
     const second = await tool('dev', '--nodes', '1', '--port', port, '--data', path.join(folder, 'second'));
     assert.notEqual(second.code, 0);
     assert.match(second.stdout + second.stderr, new RegExp(port));
+    const same = await tool('dev', '--nodes', '1', '--port', port, '--data', path.join(folder, 'taken'));
+    assert.equal(same.code, 1);
+    assert.match(same.stderr, /in use by another inkmesh dev\. Stop that one with Ctrl-C/);
     await taken.dev.stop('SIGTERM');
   });
 });
@@ -347,7 +350,8 @@ describe('the tools', () => {
       assert.ok(own.stdout.length > 200, `${command} --help teaches`);
     }
     assert.match((await tool('--version')).stdout, /\d+\.\d+\.\d+/);
-    for (const args of [['fly'], ['node'], ['draw', cluster.urls[0]], ['dev', '--nodes', '0'], ['dev', '--nodes', 'x']]) {
+    for (const args of [['fly'], ['node'], ['draw', cluster.urls[0]], ['dev', '--nodes', '0'], ['dev', '--nodes', 'x'],
+      ['dev', '--data', '']]) {
       assert.equal((await tool(...args)).code, 2, args.join(' '));
     }
   });
