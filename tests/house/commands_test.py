@@ -45,7 +45,8 @@ class Scripts(unittest.TestCase):
     def test_each_refuses_what_it_does_not_know(self) -> None:
         for line in (*(f'{name} --bogus' for name in SCRIPTS), 'build -v', 'build release --bogus', 'demo --nodes 5 --node=3',
                      'format --check --bogus', 'format README.md', 'install --build --bogus', 'lint absent.py', 'package deb',
-                     'test --quick --bogus', 'test --quick --soak', 'test --preset', 'test -R Cursor --verbos', 'test quick'):
+                     'test --quick --bogus', 'test --quick --soak', 'test --preset', 'test -R Cursor --verbos', 'test quick',
+                     'test -L', 'test -R -j2', 'test --tests-regex=', 'test -L stoer', 'test -L e2e_stoer'):
             with self.subTest(line):
                 done, calls = self.call(*f'scripts/{line}'.split())
                 self.assertEqual((done.returncode, done.stdout, calls), (2, '', ''), done.stderr)
@@ -53,7 +54,8 @@ class Scripts(unittest.TestCase):
 
     def test_known_options_reach_the_build(self) -> None:
         for line, preset in (('build debug -j1 -k 0 inkmesh', 'debug'), ('faults --seed=7 --at-once 1', 'release'),
-                             ('test --quick -LE web -j4 --repeat until-fail:2 --preset tsan', 'tsan')):
+                             ('test --quick -LE web -j4 --repeat until-fail:2 --preset tsan', 'tsan'),
+                             ('test --preset=tsan -L threads', 'tsan'), ('test -L e2e_yjs', 'release')):
             with self.subTest(line):
                 self.assertIn(f'cmake --preset {preset} ', self.call(*f'scripts/{line}'.split())[1])
 
@@ -61,6 +63,7 @@ class Scripts(unittest.TestCase):
         short, everything = {'chromium-driver'}, {'chromium-driver', 'clang', 'nginx'}
         for line, packages in (('', short), ('-j 2 --repeat until-fail:2', short), ('--preset coverage -L short', short),
                                ('--quick', set()), ('-L store', set()), ('--all', everything), ('--all -LE ^short$', everything),
+                               ('--tests-regex=Cursor', everything), ('-L house', set()), ('-L web', everything),
                                ('-R Cursor', everything), ('-E walk', everything), ('-L e2e', everything), ('--soak', everything),
                                ('--preset debug', everything), ('--preset tsan -L store', everything)):
             with self.subTest(line):
