@@ -158,10 +158,12 @@ class Work {
     if (SimClient* client = any_client()) client->signal(random_.pick(channels_));
   }
 
-  /// With little free memory a connection may have little unsent.
+  /// With little free memory a connection may have little unsent. With a few KiB, unused channels are also evicted early.
   void change_free_memory() {
     SimNode& node = world_.node(static_cast<NodeIndex>(random_.below(world_.size())));
-    if (node.up()) node.feed(FreeMemory{random_.chance(500) ? kPlentyOfMemory : (1 + random_.below(200)) * kMiB});
+    if (!node.up()) return;
+    const std::uint64_t bytes = random_.chance(500) ? kPlentyOfMemory : (1 + random_.below(200)) * kMiB;
+    node.feed(FreeMemory{bytes <= 50 * kMiB ? 4 * kKiB : bytes});
   }
 
   void ask_presence() {
