@@ -78,9 +78,9 @@ struct CatchUpQueue : testing::Test {
 
   /// Queues 100 open channels, which keep the peer busy for 5 s.
   void open_many() {
-    std::vector<Event> events;
-    for (int count = 0; count < 100; ++count)
-      events.emplace_back(Subscribe{1, 1, "open" + std::to_string(count), {}});
+    std::vector<Event> events(100);
+    for (std::size_t count = 0; count < events.size(); ++count)
+      events[count] = Subscribe{1, 1, "open" + std::to_string(count), {}};
     tick(std::move(events));
   }
   void run(MonotonicMs duration_ms) {
