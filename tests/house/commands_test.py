@@ -59,6 +59,13 @@ class Scripts(unittest.TestCase):
             with self.subTest(line):
                 self.assertIn(f'cmake --preset {preset} ', self.call(*f'scripts/{line}'.split())[1])
 
+    def test_the_labels_that_the_project_names_are_accepted(self) -> None:
+        named = set(re.findall(r'-L ([a-z0-9_]+)\b', ' '.join((ROOT / name).read_text() for name in ('.ci/run', 'CONTRIBUTING.md'))))
+        self.assertIn('floods', named)
+        for label in named:
+            with self.subTest(label):
+                self.assertIn('cmake --preset release ', self.call('scripts/test', '-L', label)[1])
+
     def test_only_a_selection_from_all_tests_installs_their_packages(self) -> None:
         short, everything = {'chromium-driver'}, {'chromium-driver', 'clang', 'nginx'}
         for line, packages in (('', short), ('-j 2 --repeat until-fail:2', short), ('--preset coverage -L short', short),
