@@ -193,7 +193,7 @@ With --details, the first table has these columns, among others:
   OPEN            channels that the node's clients have open
   CHANNELS        channels in the node's store
 The second table shows the other nodes as the asked node sees them:
-  LAG             strokes that the peer has to store and has not confirmed; at least so many while it is down
+  LAG             strokes that the peer has to store and has not confirmed to this node; an estimate while it is down
   ROUND TRIP      to the peer and back. Time limits for a peer of another zone follow it
   FOR INTEREST    strokes sent to the peer because its clients have the channel open
   FOR HOMES       strokes sent to the peer because it stores the channel

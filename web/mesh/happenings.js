@@ -35,9 +35,9 @@ export class Happenings {
       const before = this.#last.nodes.find(({ id }) => id === node.id);
       if (!before) continue;
       const epoch = this.#epochs.get(node.id);
-      if (!epoch) continue; // the page is new
+      if (!epoch && before.state !== 'silent') continue; // the page is new
       if (answers(before) && !answers(node)) yield { tone: 'bad', text: `${node.id} does not answer any more` };
-      if (answers(node) && node.epoch !== epoch) {
+      if (answers(node) && epoch && node.epoch !== epoch) {
         yield { tone: 'good', text: `${node.id} was started again and catches up by itself` };
       } else if (!answers(before) && answers(node)) {
         yield { tone: 'good', text: `${node.id} answers again` };

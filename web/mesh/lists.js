@@ -69,7 +69,7 @@ export function showNodes({ nodes }, controls, press) {
         `${perSecond(node.strokesPerS)} strokes/s`,
         `${node.storedStrokes.toLocaleString('en')} stored`,
       ];
-      const lag = node.lag > 0 && `${node.lag.toLocaleString('en')} behind`;
+      const lag = node.lag > 0 && `${node.lag.toLocaleString('en')} unconfirmed`;
       setText(
         row.querySelector('.numbers'),
         [...(node.state === 'ready' || node.state === 'waits' ? numbers : []), lag].filter(Boolean).join(' · '),

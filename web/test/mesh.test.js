@@ -225,6 +225,17 @@ test('what happened: a node dies, starts again, is cut off, and comes back', () 
   assert.deepEqual(texts(all({ ws2: b })), ['ws3 reaches ws1 and ws2 again: they exchange what they missed']);
 });
 
+test('what happened: a node that was down when the page was opened returns, unlike one that only answered late', () => {
+  const textsAfter = (down) => {
+    const happenings = new Happenings();
+    happenings.note(summarize([watched('ws1', statusOf('ws1', { down })), watched('ws2')]), 0);
+    happenings.note(summarize([watched('ws1', statusOf('ws1')), watched('ws2', statusOf('ws2'))]), 0);
+    return happenings.list.map(({ text }) => text);
+  };
+  assert.deepEqual(textsAfter(['ws2']), ['ws2 answers again']);
+  assert.deepEqual(textsAfter([]), []);
+});
+
 /** Nodes by their host names, each a function that returns an answer or throws. */
 function fakeFetch(nodes, asked = []) {
   return async (url, { headers }) => {
