@@ -29,13 +29,15 @@ void require_plain_name(const std::string& name) {
     throw UsageError("NAME: a letter and its accent are two characters here. Type the name instead of pasting it");
 }
 
+constexpr const char* kOtherFile =
+    ". --config names another cluster file, such as data/dev/cluster.yaml for inkmesh dev --sign-in";
+
 std::string invite_config(const std::string& given) {
   if (!given.empty()) return given;
   for (const char* path : {kServiceConfig, "cluster.yaml"}) {
     if (::access(path, F_OK) == 0) return path;
   }
-  throw UsageError(std::string("found neither ") + kServiceConfig + " nor cluster.yaml. " +
-                   "Name the cluster file with --config: that of inkmesh dev is data/dev/cluster.yaml");
+  throw UsageError(std::string("found neither ") + kServiceConfig + " nor cluster.yaml" + kOtherFile);
 }
 
 }  // namespace
@@ -44,10 +46,10 @@ int run_invite(const InviteArguments& arguments) {
   require_plain_name(arguments.name);
   const std::string path = invite_config(arguments.config);
   const ClusterConfig cluster = config::load_cluster(path);
-  if (!cluster.auth) throw UsageError(path + " has no auth, so everybody may use every board without signing in");
+  if (!cluster.auth) throw UsageError(path + " has no auth, so its nodes let everybody use every board" + kOtherFile);
   if (!cluster.auth->sign_in) {
     throw UsageError(path + " has no auth.sign_in. Add 'sign_in: {key: ID}' under auth, with the id of an HS256 key, " +
-                     "and reload each node");
+                     "and reload each node. For the demo, run inkmesh dev --sign-in");
   }
   const access::TokenChecker tokens(*cluster.auth);
   const std::int64_t now_s = wall_s();

@@ -236,7 +236,9 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
                                               : " (" + message + ")"));
   }
   if (!is_whole(*status)) {
-    std::string advice = "Pass such a token as --token or in INKMESH_TOKEN. ";
+    std::string advice =
+        "Sign one with inkmesh token --key SECRET_FILE --channel '*=admin', and pass it as --token or in "
+        "INKMESH_TOKEN. ";
     if (!token.empty()) {
       const std::string ids = joined({refusing.begin(), refusing.end()});
       advice = "The given token has expired, is invalid or lacks that right at " + ids +
