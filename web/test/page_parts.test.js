@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
 import { addressOf, atNode, isGenerated, newName, readAddress } from '../common/address.js';
 import { cleanName, initials } from '../common/look.js';
 import { mayDelete, mayWrite, readClaims, readToken } from '../common/token.js';
+
+globalThis.crypto ??= webcrypto; // Node.js 18 has no such global
 
 test('the page address selects the board and the option stay', () => {
   assert.deepEqual(readAddress('?board=abc123'), { board: 'abc123', channel: 'drawing_abc123', stay: false });

@@ -7,5 +7,5 @@ import assert from 'node:assert/strict';
  */
 export function quantile(values, share) {
   assert.ok(values.length > 0, 'nothing was measured');
-  return values.toSorted((a, b) => a - b)[Math.min(Math.floor(values.length * share), values.length - 1)];
+  return [...values].sort((a, b) => a - b)[Math.min(Math.floor(values.length * share), values.length - 1)];
 }

@@ -115,7 +115,7 @@ it('EventSource and both Python programs get each stroke once although their nod
     expected.push(data);
     const ack = await publish(node, data);
     await until(`all have ${data}`, () => Object.values(received()).every((list) => list.includes(data)) || assert.fail(JSON.stringify(received())));
-    for (const [name, list] of Object.entries(received())) assert.deepEqual(list.sort(), expected.toSorted(), name);
+    for (const [name, list] of Object.entries(received())) assert.deepEqual(list.sort(), [...expected].sort(), name);
     return ack;
   }
   await allReceive(ws1, 'Before');

@@ -113,7 +113,7 @@ for (const language of LANGUAGES) {
       const body = JSON.stringify({ client: 'c', op: 1, removes: { [origin]: [[seq, seq]] } });
       assert.equal((await fetch(`${nodes[0]}/channels/${channel}/strokes`, { method: 'POST', body, headers: { authorization: `Bearer ${admin}` } })).status, 201);
       const { visible: _, ...whole } = await library.call('history', [channel]);
-      const page = { ...whole, strokes: whole.strokes.toReversed(), more: false };
+      const page = { ...whole, strokes: [...whole.strokes].reverse(), more: false };
       const mock = await mockServer(test, ({ pathname, searchParams }) => (
         pathname.includes('/old/') && searchParams.has('last') ? [400, { code: 'bad_message', message: 'unknown parameter' }] : [200, page]));
       const mocked = open([mock.url]);

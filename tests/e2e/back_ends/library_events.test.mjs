@@ -218,7 +218,7 @@ describe('with real nodes', () => {
       received.push(...taken.flatMap(({ stroke }) => stroke ?? []));
       ({ cursor } = taken.at(-1));
     }
-    const byOrigin = (list) => list.toSorted((a, b) => a.origin.localeCompare(b.origin));
+    const byOrigin = (list) => [...list].sort((a, b) => a.origin.localeCompare(b.origin));
     assert.deepEqual(byOrigin(received), byOrigin(strokes));
   });
 
