@@ -41,6 +41,9 @@ const OPTIONS = {
   paths: { '*': [path.join(here, 'node_modules/@types/*'), path.join(root, 'web/node_modules/*')] },
 };
 
+/** Debian 12 has Node.js 18, but the tests may run on a later one, which has these too. */
+const AFTER_NODE_18 = 'fromAsync groupBy isWellFormed toReversed toSorted toSpliced toWellFormed withResolvers'.split(' ');
+
 /** Faults that TypeScript does not report. @type {import('eslint').Linter.RulesRecord} */
 const RULES = {
   '@typescript-eslint/no-floating-promises': [
@@ -63,6 +66,7 @@ const RULES = {
   'no-constant-binary-expression': 'error',
   'no-dupe-else-if': 'error',
   'no-empty': 'error',
+  'no-restricted-properties': ['error', ...AFTER_NODE_18.map((property) => ({ property, message: 'Node.js 18 lacks it.' }))],
   'no-self-assign': 'error',
   'no-self-compare': 'error',
   'no-template-curly-in-string': 'error',

@@ -16,6 +16,7 @@ SAMPLES = (
     ('TS2551', 'types.js', "/** @param {{string}} text */\nexport const size = (text) => text.{};\n", 'lenght', 'length'),
     ('no-floating-promises', 'promises.js',
      'const load = async () => 1;\nexport async function twice() {{\n  {}\n}}\n', 'load();', 'await load();'),
+    ('no-restricted-properties', 'newer.mjs', 'export const sorted = [2, 1].{}();\n', 'toSorted', 'sort'),
     ('compat/compat', 'web/page/recent.js', 'export const stream = new {};\n', "CompressionStream('gzip')", 'TransformStream()'),
     ('no-unsupported-browser-features', 'recent.css', '{} {{\n  color: light-dark(red, blue);\n}}\n', 'p:has(a)', 'p a'),
     ('F821', 'names.py', 'size = 1\nprint({})\n', 'sise', 'size'),
