@@ -1,7 +1,7 @@
 // A test node on a snapshot, copy or overlay of a running node's folder, on file systems whose table of readers is in memory. As root.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { mkdir, open, readFile, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, open, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { inkmeshReleased, withoutReleased } from '../compat/released.mjs';
@@ -92,7 +92,7 @@ describe('a folder on btrfs', { skip: obstacle }, () => {
           const second = await started(await copy(test, volume));
           await draw(second, 'test');
           assert.deepEqual(await drawn(second), ['a', 'test'], name);
-          assert.ok(!(await readFile(`/proc/${second.pid}/maps`, 'utf8')).includes(await tableOf(node)), name);
+          assert.ok(!readFileSync(`/proc/${second.pid}/maps`, 'utf8').includes(await tableOf(node)), name);
           assert.equal((await second.stop()).code, 0, name);
         }
       });

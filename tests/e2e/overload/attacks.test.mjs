@@ -1,6 +1,6 @@
 // Invalid and hostile frames, requests and handshakes. Each one gets an error or a close, and the node keeps working.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Canary } from '../support/canary.mjs';
@@ -280,10 +280,11 @@ it('event streams and waiting polls count as connections', async () => {
 });
 
 /** Whether the node's end of a connection is open. A client that does not read cannot tell. */
-async function isOpenAtNode({ localPort, remotePort }) {
+function isOpenAtNode({ localPort, remotePort }) {
   const address = (number) => `0100007F:${number.toString(16).toUpperCase().padStart(4, '0')}`;
   const established = '01';
-  return (await readFile('/proc/net/tcp', 'utf8')).includes(`${address(remotePort)} ${address(localPort)} ${established} `);
+  // In Node.js 18, readFile() of node:fs/promises returns only the first page of such a file.
+  return readFileSync('/proc/net/tcp', 'utf8').includes(`${address(remotePort)} ${address(localPort)} ${established} `);
 }
 
 describe('slow and silent clients', { concurrency: true }, () => {
@@ -326,7 +327,7 @@ describe('slow and silent clients', { concurrency: true }, () => {
     const deaf = await Raw.connect(node.port, { paused: true });
     await deaf.write(eventsRequest('long'));
     await until('the node has the connection', () => isOpenAtNode(deaf.socket));
-    await until('the node closes the stream', async () => !await isOpenAtNode(deaf.socket));
+    await until('the node closes the stream', () => !isOpenAtNode(deaf.socket));
     assert.ok(performance.now() - begin > 1.9 * IDLE_MS);
     assert.ok(slow.entries.length < strokes, 'the slow stream was not behind');
     slow.socket.off('data', throttle);
