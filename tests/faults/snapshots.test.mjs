@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, open, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { inkmeshReleased, withoutReleased } from '../compat/released.mjs';
 import { inkmesh } from '../e2e/support/cluster.mjs';
@@ -151,8 +152,8 @@ describe('a folder on btrfs', { skip: obstacle }, () => {
     const first = await output.read(Buffer.alloc(1), 0, 1);
     return async () => {
       await mkdir(path.join(parent, 'ws1'), { recursive: true });
-      await writeFile(path.join(parent, 'ws1/data.mdb'), Buffer.concat([first.buffer, await output.readFile()]));
-      await output.close();
+      // In Node.js 18, readFile() ends at the first short read. The stream closes the pipe.
+      await writeFile(path.join(parent, 'ws1/data.mdb'), Buffer.concat([first.buffer, await buffer(output.createReadStream())]));
       assert.equal((await copier.exited).code, 0);
       return parent;
     };

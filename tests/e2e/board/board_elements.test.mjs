@@ -121,7 +121,10 @@ it('no drawing runs a script or loads from another site, and saved files keep wh
   const requests = [];
   const other = http.createServer((request, response) => response.end(String(requests.push(request.url)))).listen(0, '127.0.0.1');
   await once(other, 'listening');
-  context.after(() => other.close().closeAllConnections());
+  context.after(() => {
+    other.close();
+    other.closeAllConnections();
+  });
   const site = `http://127.0.0.1:${other.address().port}`;
   const html = `<script>fetch('${site}/script')</script><img src="${site}/html">`;
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><image href="${site}/svg"/><script>fetch('${site}/svg')</script></svg>`;
