@@ -75,6 +75,12 @@ const webSocketWith = (options) =>
 export function sharedSocket(client, node, ws, query = '') {
   const settings = { url: urlOf(node) + query, WebSocketPolyfill: webSocketWith(ws), delay: 200, minDelay: 100, maxDelay: 1_000 };
   const socket = new RELEASES[client].HocuspocusProviderWebsocket(settings);
+  // destroy() does not cancel a reconnect that a close has scheduled. The socket would then retry forever, and keep the test running.
+  const destroy = socket.destroy.bind(socket);
+  socket.destroy = () => {
+    socket.connect = async () => {};
+    destroy();
+  };
   whileOpen(() => socket.destroy());
   return socket;
 }
