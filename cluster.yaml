@@ -48,6 +48,10 @@ storage:
 #   - {channels: "chat_*", days: 30}
 #   - {channels: "*", history_days: 30}     # how long removed strokes can be restored (default: 7 days)
 
+# The most that one drawing may take, with its history and files. By default there is no limit. docs/reference/configuration.md#size_limits
+# size_limits:
+#   - {channels: "drawing_*", size: 256MiB}
+
 # Options for Yjs documents, by room. The first matching rule applies. docs/reference/configuration.md#documents
 # documents:
 #   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}

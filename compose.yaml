@@ -2,7 +2,7 @@
 #
 #     docker compose up        # or: podman-compose up
 #
-# Then open http://127.0.0.1:8090/?board=demo. docs/operating/servers.md#try-a-cluster-with-compose has more commands.
+# Then open http://127.0.0.1:8090/?board=demo. docs/trial.md#with-compose has more commands.
 
 x-node: &node
   image: localhost/inkmesh-compose-node

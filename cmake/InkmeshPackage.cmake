@@ -36,7 +36,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # The program loads libcurl at its first use, so dpkg-shlibdeps does not find it.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
   "libcurl4 (>= 7.84), systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "jq, restic")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "iproute2, jq, openssh-client, restic")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   ${deploy}/debian/postinst ${deploy}/debian/prerm ${deploy}/debian/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -11,6 +11,13 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
                       "Unset CXX, and remove ${CMAKE_BINARY_DIR}.")
 endif()
 
+# Debian's hardening flags: `dpkg-buildflags` with hardening=+all. Its compilers make position-independent programs by default.
+target_compile_definitions(inkmesh_common INTERFACE _FORTIFY_SOURCE=2)
+target_compile_options(inkmesh_common INTERFACE -fstack-protector-strong -Werror=format-security)
+target_link_options(inkmesh_common INTERFACE LINKER:-z,relro,-z,now)
+# glibc fortifies only optimized code, and warns otherwise.
+set_property(SOURCE src/cli/program.cpp TARGET_DIRECTORY inkmesh_cli APPEND PROPERTY COMPILE_OPTIONS -U_FORTIFY_SOURCE)
+
 # What decides which functions and branches there are must be the same in both stages.
 set(options -include ${CMAKE_SOURCE_DIR}/cmake/instantiate_strings.h)
 if(INKMESH_PROFILE STREQUAL generate)
@@ -27,7 +34,7 @@ else()
   list(APPEND options -flto -fno-plt -fomit-frame-pointer)
   # Code is optimized for speed if it is among the first 99.9 % of all that ran. With GCC's 99 %, the workloads at full speed would
   # crowd out what a node does once for each wakeup.
-  set(link_options -flto=auto --param=hot-bb-count-ws-permille=999 LINKER:-z,now)
+  set(link_options -flto=auto --param=hot-bb-count-ws-permille=999)
 endif()
 
 # An interface, so that these options follow those of inkmesh_common, and override them.
@@ -35,7 +42,7 @@ add_library(inkmesh_profile INTERFACE)
 target_compile_options(inkmesh_profile INTERFACE ${options})
 target_link_options(inkmesh_profile INTERFACE ${link_options})
 
-# The other folders are compiled as in the release build, whose objects the compiler's cache may have.
+# The other folders are optimized as in the release build.
 foreach(folder ${INKMESH_STROKE_FOLDERS})
   target_link_libraries(inkmesh_${folder} PRIVATE inkmesh_profile)
   # ccache would rewrite the paths, and must never answer with an object for another profile.

@@ -32,6 +32,11 @@ if(LLD)
   target_link_options(inkmesh_test_code INTERFACE -fuse-ld=lld)
 endif()
 
+# Measures the CPU time of each test for scripts/test. It has no sanitizer, which would slow down the start of each test.
+add_executable(cpu_time ${CMAKE_SOURCE_DIR}/tests/support/cpu_time.cpp)
+target_compile_options(cpu_time PRIVATE -Wall -Wextra $<$<BOOL:${INKMESH_WERROR}>:-Werror>)
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_LIST_DIR}/measure_tests.cmake)
+
 # inkmesh_labels_need(LABELS [TARGET...]): the target tests_LABEL builds the programs that the tests with this label run.
 function(inkmesh_labels_need labels)
   foreach(label ${labels})
@@ -86,6 +91,9 @@ function(inkmesh_js_test name file)
   if(arg_BROWSER)
     list(APPEND arg_LABELS browser)
   endif()
+  if("released" IN_LIST arg_FIXTURES OR "debian_packages" IN_LIST arg_FIXTURES)
+    list(APPEND arg_LABELS last_release)
+  endif()
   # CTest starts tests in the order of their cost. One that needs several slots must not be left for the end, because tests with
   # one slot would take each slot that becomes free.
   math(EXPR cost "${slots} * 10")
@@ -95,7 +103,6 @@ function(inkmesh_js_test name file)
   set(environment
     INKMESH_BIN=${INKMESH_TESTED_PROGRAM}
     INKMESH_OTHER_VERSION_BIN=${CMAKE_BINARY_DIR}/inkmesh_other_version
-    INKMESH_RELEASED_BIN=${CMAKE_BINARY_DIR}/released/usr/bin/inkmesh
     INKMESH_BUILD=${CMAKE_BINARY_DIR}
     INKMESH_ARTIFACTS=${CMAKE_BINARY_DIR}/artifacts
     INKMESH_SANITIZE=${INKMESH_SANITIZE})

@@ -1,5 +1,5 @@
 # Three servers of 8 cores, with two nodes each. A larger server gets one more node for every 4 cores, on the next ports.
-# docs/operating/servers.md has the steps, under "Use large servers". `inkmesh keygen` prints the keys.
+# docs/operating/large_servers.md has the steps. `inkmesh keygen` prints the keys.
 
 nodes:
   - {id: a1, machine: a, client: {listen: "10.0.0.7:8081", advertise: "https://draw.example.org"}, gossip: 10.0.0.7:9081, mesh: 10.0.0.7:10081, key: "ed25519:..."}

@@ -4,7 +4,7 @@
 // open, and ask new nodes for the files of these pages. FOLDER is that of build.mjs, such as build/release/web/files. Run it after
 // each release, and commit the folder `released`.
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, readlink, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -13,6 +13,8 @@ const KEPT = path.join(path.dirname(fileURLToPath(import.meta.url)), 'released')
 const PACKED = '.br';
 /** These are small without it. */
 const COMPRESSED = /\.(woff2|tgz)$/;
+/** The end of the name of a package that was released with a hash in its version. */
+const MARKED = /-dev-[0-9a-f]{8}\.tgz$/;
 
 /** The paths of all files below a folder, relative to it. */
 export async function filesBelow(folder) {
@@ -56,6 +58,11 @@ async function keep(folder) {
   }
 }
 
+/** @param {NodeJS.ErrnoException} error */
+function unlessExists(error) {
+  if (error.code !== 'EEXIST') throw error;
+}
+
 /** Adds the files of the release before to a folder of build.mjs, except those that are there. */
 export async function addReleased(folder) {
   for (const file of await filesBelow(KEPT)) {
@@ -63,9 +70,9 @@ export async function addReleased(folder) {
     const target = path.join(folder, isPacked ? file.slice(0, -PACKED.length) : file);
     const bytes = await readFile(path.join(KEPT, file));
     await mkdir(path.dirname(target), { recursive: true });
-    await writeFile(target, isPacked ? brotliDecompressSync(bytes) : bytes, { flag: 'wx' }).catch((error) => {
-      if (error.code !== 'EEXIST') throw error;
-    });
+    await writeFile(target, isPacked ? brotliDecompressSync(bytes) : bytes, { flag: 'wx' }).catch(unlessExists);
+    // The release's nodes have answered the plain version with this file, so lock files have its hash.
+    if (MARKED.test(file)) await symlink(file, path.join(folder, file.replace(MARKED, '.tgz'))).catch(unlessExists);
   }
 }
 

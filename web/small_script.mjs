@@ -4,7 +4,7 @@ import { minify } from 'terser';
 /** Members that only the library's own modules use. In the script they have names of one or two letters. None may be that of a
  * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
-  'accepted ask busy bytes channelDeleted connected connectionChanged disconnected dueAt entries failed failedAt given ' +
+  'accepted ask busy bytes channelDeleted connected disconnected dueAt entries failed failedAt given ' +
   'isCancelled latest learn leave order pump ranked receive refuse refused renew ' +
   'resolve sent setAtMost setNext shape stop store transitMs unauthorized versions watchPresence welcome written';
 

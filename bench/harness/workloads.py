@@ -136,7 +136,7 @@ WORKLOADS = [
     Workload("idle-open", "5,000 idle connections with open drawings, 3 people each",
              ["idle", "--connections", "5000", "--people", "3"], headline="bytes_per_connection",
              plots=IDLE_PLOTS, short=False, streams=True),
-    # The memory of so few drawings hardly counts. Within 8 s, the node sends a comment to every event stream.
+    # The memory of so few drawings hardly counts. Within 8 s, the node sends comments to every event stream.
     Workload("idle-readers", "5,000 idle connections with open drawings, 500 people each",
              ["idle", "--connections", "5000", "--people", "500"], headline="bytes_per_connection",
              plots=IDLE_PLOTS, short=False, seconds=8, streams=True),

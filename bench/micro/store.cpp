@@ -24,6 +24,10 @@ std::unique_ptr<store::Store> open_of_node(const store::LmdbSettings& settings) 
   return store::open_store(settings);
 }
 
+std::unique_ptr<store::Store> open_of_backup(const store::LmdbSettings& settings) {
+  return store::open_lmdb_store(settings);
+}
+
 class Folder {
  public:
   explicit Folder(Open open) : path_(std::filesystem::current_path() / "bench-micro-store") {
@@ -96,7 +100,7 @@ void append_scattered(benchmark::State& state, Open open) {
 BENCHMARK_CAPTURE(append_scattered, node, open_of_node)
     ->Name("store: a commit of 64 strokes in 64 drawings of 300")
     ->MeasureProcessCPUTime();
-BENCHMARK_CAPTURE(append_scattered, lmdb, store::open_lmdb_store)
+BENCHMARK_CAPTURE(append_scattered, lmdb, open_of_backup)
     ->Name("LMDB alone: a commit of 64 strokes in 64 drawings of 300")
     ->MeasureProcessCPUTime();
 
@@ -125,7 +129,7 @@ BENCHMARK_CAPTURE(read_delta, node, open_of_node)
     ->Arg(1)
     ->Arg(100)
     ->Arg(1000);
-BENCHMARK_CAPTURE(read_delta, lmdb, store::open_lmdb_store)
+BENCHMARK_CAPTURE(read_delta, lmdb, open_of_backup)
     ->Name("LMDB alone: strokes past a cursor, of 20,000")
     ->Arg(1)
     ->Arg(100)

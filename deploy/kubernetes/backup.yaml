@@ -1,5 +1,5 @@
 # Updates one backup of the whole cluster every night. The next run erases deleted drawings there too, so keep generations as
-# snapshots of this volume. docs/operating/backups.md explains the command.
+# snapshots of this volume. docs/operating/copies.md explains the command.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -15,7 +15,7 @@ kind: CronJob
 metadata:
   name: inkmesh-backup
 spec:
-  schedule: "0 3 * * *"
+  schedule: "0 4 * * *"
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -36,7 +36,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: backup
-              image: registry.example.org/inkmesh:0.5.0
+              image: registry.example.org/inkmesh:1.0.0
               args: [backup, --config, /etc/inkmesh/cluster.yaml, --warn-after, 36h, "http://inkmesh:8081", /backup/latest]
               securityContext:
                 allowPrivilegeEscalation: false

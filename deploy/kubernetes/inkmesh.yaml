@@ -1,5 +1,5 @@
 # A cluster of inkmesh nodes, in any namespace. `sh configure` prints its ConfigMap and Secret.
-# docs/operating/servers.md explains the steps.
+# docs/operating/kubernetes.md explains the steps.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -38,7 +38,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: inkmesh
-          image: registry.example.org/inkmesh:0.5.0
+          image: registry.example.org/inkmesh:1.0.0
           # The pod's name is the node's id, which also selects its key and its folder.
           args: [node, --config, /etc/inkmesh/cluster.yaml, --node, $(POD_NAME), --threads, "2"]
           env:

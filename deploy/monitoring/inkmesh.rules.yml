@@ -30,7 +30,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not reach {{ $labels.peer }}"
-          description: "The node is down, or the network between the two is cut."
+          description: "inkmesh status tells a timeout, a refused connection and a refused key apart, and names the likely cause."
+      - alert: InkmeshNodeGetsNoClients
+        expr: >
+          max_over_time(inkmesh_connections[30m]) < 3 and on(instance) inkmesh_ready == 1
+          and on(job) avg by (job) (inkmesh_connections) > 20
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets no clients, although the other nodes do"
+          description: "The load balancer does not list it, or a firewall keeps it from the node's client address."
       - alert: InkmeshClusterFilesDiffer
         expr: inkmesh_cluster_files_differ == 1
         for: 15m
@@ -100,8 +109,9 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} damages strokes again and again"
           description: "They were repaired with copies from other nodes. docs/operating/cluster_changes.md says how to move the store to another disk."
+      # Nodes of 0.5.0 have only the counter.
       - alert: InkmeshFork
-        expr: increase(inkmesh_forks_total[1h]) > 0
+        expr: inkmesh_forked_channels > 0 or (increase(inkmesh_forks_total[1h]) > 0 unless inkmesh_forked_channels)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and another node have different strokes under one number"
@@ -124,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps refusing edits of Yjs clients: {{ $labels.reason }}"
-          description: "The clients were told, and their edits are not saved. docs/operating/monitoring.md explains each reason."
+          description: "The clients were told, and their edits are not saved. docs/reference/status.md explains each reason."
       - alert: InkmeshResyncTakesLong
         expr: inkmesh_needs_resync == 1
         for: 1h
@@ -151,6 +161,12 @@ groups:
         annotations:
           summary: "The cluster has no recent complete backup"
           description: "On the backup's machine, journalctl -u inkmesh-backup says why."
+      - alert: InkmeshNightlyBackupFailed
+        expr: topk by (job) (1, inkmesh_backup_nightly_time_seconds) and on(instance) inkmesh_backup_nightly_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The last nightly backup has failed"
+          description: "inkmesh status names the cause. On the backup's machine, journalctl -u inkmesh-backup says what to do."
 
       # ---- room
       - alert: InkmeshStoreFull
@@ -196,6 +212,28 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} has expired: browsers refuse the node"
           description: "Renew it. The node takes the new files by itself."
+      # Each node asks the URL that it advertises. One success shows that the URL works.
+      - alert: InkmeshPublicAddressFails
+        expr: max by (job) (inkmesh_public_address_up) == 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node gets an answer at the cluster's public address"
+          description: "On a server, inkmesh status names the cause: the load balancer, its certificate, DNS or a firewall."
+      - alert: InkmeshPublicCertificateExpires
+        expr: >
+          min by (job) (inkmesh_public_certificate_end_time_seconds - time()
+          < clamp_max((inkmesh_public_certificate_end_time_seconds - inkmesh_public_certificate_begin_time_seconds) / 3, 14 * 86400))
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of the public address expires in {{ $value | humanizeDuration }}"
+          description: "On the load balancer, certbot renew says why it was not renewed."
+      - alert: InkmeshPublicCertificateExpired
+        expr: min by (job) (inkmesh_public_certificate_end_time_seconds) < time()
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of the public address has expired: browsers refuse it"
+          description: "Renew it, and reload the load balancer."
       - alert: InkmeshClockOff
         expr: abs(inkmesh_clock_lead_seconds) > 30
         for: 2m

@@ -39,7 +39,7 @@ tests:
           - exp_labels: {instance: bad, peer: ws2, severity: warning}
             exp_annotations:
               summary: "bad does not reach ws2"
-              description: "The node is down, or the network between the two is cut."
+              description: "inkmesh status tells a timeout, a refused connection and a refused key apart, and names the likely cause."
 
   - name: strokes
     interval: 1m
@@ -58,6 +58,10 @@ tests:
       - {series: 'inkmesh_repairs_total{instance="good"}', values: "0x20 3x90"}
       - {series: 'inkmesh_forks_total{instance="bad"}', values: "0x50 1x90"}
       - {series: 'inkmesh_forks_total{instance="good"}', values: "1x90"}
+      - {series: 'inkmesh_forks_total{instance="restarted"}', values: "0x90"}
+      - {series: 'inkmesh_forked_channels{instance="restarted"}', values: "1x90"}
+      - {series: 'inkmesh_forks_total{instance="repaired"}', values: "0x50 1x40"}
+      - {series: 'inkmesh_forked_channels{instance="repaired"}', values: "0x50 1x10 0x30"}
       - {series: 'inkmesh_documents_too_large{instance="bad"}', values: "0x60 1x30"}
       - {series: 'inkmesh_documents_too_large{instance="good"}', values: "0x90"}
       - {series: 'inkmesh_documents_nearly_full{instance="bad"}', values: "0x60 1x30"}
@@ -77,6 +81,7 @@ tests:
           - {labels: '{alertname="InkmeshTooManyDisksLost",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDiskDamagesStrokes",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshFork",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshFork",instance="restarted"}', value: 1}
           - {labels: '{alertname="InkmeshDocumentTooLarge",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDocumentNearlyFull",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDocumentEditsRefused",instance="bad"}', value: 1}
@@ -188,3 +193,42 @@ tests:
         eval_time: 25m
         exp_samples:
           - {labels: '{alertname="InkmeshBackupsStopped",job="bad"}', value: 1}
+
+  - name: the nightly backup
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_backup_nightly_time_seconds{job="bad",instance="ws1"}', values: "100x10"}
+      - {series: 'inkmesh_backup_nightly_failed{job="bad",instance="ws1"}', values: "1x10"}
+      - {series: 'inkmesh_backup_nightly_time_seconds{job="good",instance="was down"}', values: "100x10"}
+      - {series: 'inkmesh_backup_nightly_failed{job="good",instance="was down"}', values: "1x10"}
+      - {series: 'inkmesh_backup_nightly_time_seconds{job="good",instance="ws2"}', values: "200x10"}
+      - {series: 'inkmesh_backup_nightly_failed{job="good",instance="ws2"}', values: "0x10"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="InkmeshNightlyBackupFailed",job="bad"}', value: 1}
+
+  - name: the public address
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_public_address_up{job="bad",instance="ws1"}', values: "0x50"}
+      - {series: 'inkmesh_public_address_up{job="good",instance="cut off"}', values: "0x50"}
+      - {series: 'inkmesh_public_address_up{job="good",instance="ws2"}', values: "1x50"}
+      - {series: 'inkmesh_public_certificate_begin_time_seconds{job="bad",instance="ws1"}', values: "-7776000x50"}
+      - {series: 'inkmesh_public_certificate_end_time_seconds{job="bad",instance="ws1"}', values: "0x50"}
+      - {series: 'inkmesh_public_certificate_begin_time_seconds{job="good",instance="ws2"}', values: "0x50"}
+      - {series: 'inkmesh_public_certificate_end_time_seconds{job="good",instance="ws2"}', values: "518400x50"}
+      - {series: 'inkmesh_ready{job="bad",instance="ws1"}', values: "1x50"}
+      - {series: 'inkmesh_connections{job="bad",instance="ws1"}', values: "1x50"}
+      - {series: 'inkmesh_connections{job="bad",instance="ws3"}', values: "100x50"}
+      - {series: 'inkmesh_ready{job="good",instance="ws2"}', values: "1x50"}
+      - {series: 'inkmesh_connections{job="good",instance="ws2"}', values: "0x50"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - {labels: '{alertname="InkmeshPublicAddressFails",job="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshPublicCertificateExpires",job="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshPublicCertificateExpired",job="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshNodeGetsNoClients",job="bad"}', value: 1}

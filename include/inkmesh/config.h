@@ -57,6 +57,16 @@ struct KeepRule {
   std::uint32_t history_days = kHistoryDays;  ///< removed strokes stay in the history for so long; 0: they do not
 };
 
+/// The most that some drawings may take each, with history, files and document. See model/drawing_size.h.
+struct SizeRule {
+  std::string channels;  ///< a pattern as in Rights
+  std::uint64_t bytes = 0;
+
+  friend bool operator==(const SizeRule& a, const SizeRule& b) {
+    return a.channels == b.channels && a.bytes == b.bytes;
+  }
+};
+
 /// How nodes treat the Yjs documents of some rooms. The defaults are for rooms without a rule.
 struct DocumentRule {
   std::string rooms;             ///< a room as apps name it. One that ends in `*` is for all that begin so
@@ -138,6 +148,7 @@ struct ClusterConfig {
   std::uint32_t ack_zones = 1;      ///< the same for zones; 1 to `ack` and zones
   StorageSettings storage;
   std::vector<KeepRule> keep;  ///< for each channel the first rule that matches counts; none: it is kept for ever
+  std::vector<SizeRule> size_limits;    ///< for each drawing the first rule that matches counts; none: it has no limit
   std::vector<DocumentRule> documents;  ///< for each room the first rule that matches counts
   LimitSettings limits;
   std::vector<WebhookSettings> webhooks;  ///< up to 8

@@ -37,9 +37,10 @@ struct CoreSettings : NodeList {
   std::vector<NodeSettings> entries;  ///< of `nodes` in the cluster file. The core only remembers them
   std::uint64_t addresses = 0;        ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
-  LimitSettings client_limits;  ///< `limits` of the cluster file, until LimitsChanged
-  bool checks_tokens = false;   ///< the cluster file has `auth` with keys, until LimitsChanged
-  std::vector<KeepRule> keep;   ///< the first one that matches a channel counts
+  LimitSettings client_limits;        ///< `limits` of the cluster file, until LimitsChanged
+  bool checks_tokens = false;         ///< the cluster file has `auth` with keys, until LimitsChanged
+  std::vector<KeepRule> keep;         ///< the first one that matches a channel counts
+  std::vector<SizeRule> size_limits;  ///< the same, until LimitsChanged
   MonotonicMs compact_after_ms =
       3'600'000;  ///< strokes are deleted so long after their removal, see core/retention/compaction.h
   MonotonicMs extra_copies_ms =
@@ -92,6 +93,9 @@ class Core {
   /// True while so much waits for the store, or for peers, that a further stroke would be late. The caller should leave requests of
   /// clients where they are: what it takes later, it can take in fair order.
   bool behind() const;
+  /// After end_turn(): true while this node or a peer is behind with the work that strokes cause later. The caller should then read the
+  /// clients that send the most only slowly. See core/clients/backlogs.h.
+  bool has_backlog() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
   /// False while a starting node has not learned of the deletions of the time when it was down, and while the cluster shuts it out.

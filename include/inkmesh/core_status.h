@@ -8,6 +8,7 @@
 
 #include "inkmesh/disk_loss.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/problem.h"
 #include "inkmesh/resync_reason.h"
 #include "inkmesh/status_values.h"
 #include "inkmesh/types.h"
@@ -92,7 +93,7 @@ struct CoreStatus {
   NodeId self;
   Epoch epoch;
   bool ready = false;  ///< the node takes clients
-  std::vector<std::string> not_ready_reasons;
+  std::vector<Problem> not_ready_reasons;
   bool needs_resync = false;
   ResyncReason resync_reason{};  ///< while needs_resync
   bool lists_differ = false;     ///< some node has another node list, replicas or ack, or is not on ours
@@ -104,7 +105,9 @@ struct CoreStatus {
   std::optional<DiskLoss> disk_loss;  ///< of the last 30 days, unless it is resolved
   std::string
       lacks_quorum;  ///< the nodes that are up are not these, which an acknowledgement needs: "2 machines". Empty: they are
-  bool full = false;    ///< an append found no room in the last 2 s
+  bool full = false;  ///< an append found no room in the last 2 s
+  bool is_over_fill =
+      false;            ///< it refuses strokes for lack of room. After 90 % that lasts until less than 88 % is used
   Epoch superseded_by;  ///< the process that the peers use in place of this one; empty: none
   std::vector<PeerStatus> peers;
   std::vector<ChannelStatus> busy_channels;  ///< at most 24, in no order
@@ -112,6 +115,9 @@ struct CoreStatus {
   std::int64_t clock_lead_ms = 0;                ///< this node's clock minus the median of all clocks
   std::vector<DamagedChannel> damaged_channels;  ///< at most 24, in no order
   std::vector<LostStrokes> lost_strokes;         ///< at most 1,000, also of earlier processes; the latest first
+  std::uint64_t lost_unlisted = 0;               ///< lost strokes of drawings that did not fit into `lost_strokes`
+  std::uint64_t damage_overflows = 0;            ///< how often a damaged record did not fit into the list of repairs
+  std::vector<Channel> forked_channels;          ///< also of earlier processes, by name; see kForkedChannelsMax
 #define INKMESH_METRIC_FIELD(field, name, help) std::uint64_t field = 0;
   INKMESH_CORE_METRICS(INKMESH_METRIC_FIELD)
 #undef INKMESH_METRIC_FIELD

@@ -56,4 +56,12 @@ class Cursor {
   Map seqs_;
 };
 
+/// The entries by which the id of a plain stream's event stands for old origins (src/core/clients/folded_cursor.h).
+inline const Origin kFoldedSum = "~sum";
+inline const Origin kFoldedUpto = "~upto";
+
+inline bool is_folded(const Cursor& cursor) {
+  return cursor.at(kFoldedSum) != 0;
+}
+
 }  // namespace inkmesh

@@ -12,6 +12,7 @@
 #include "inkmesh/cursor.h"
 #include "inkmesh/event.h"
 #include "inkmesh/mesh_message.h"
+#include "inkmesh/painting_place.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -31,6 +32,7 @@ struct SendSubscribed {
   Channel channel;
   Mode mode = Mode::full;
   Cursor cursor;
+  std::optional<PaintingPlace> before = {};  ///< with Mode::last: see HistoryPage
 };
 
 struct SendLive {
@@ -55,6 +57,19 @@ struct DeliverStrokes {
   /// The recipients' cursor before these strokes, for the ids of their events. Null if none of them is a ConnKind::stream.
   std::shared_ptr<const Cursor> cursor = {};
   std::size_t id_bytes = 0;  ///< an estimate of these ids, which a stream returns in addition to `credit_bytes`
+};
+
+/// Events for the recipients that are a ConnKind::plain.
+struct DeliverPlain {
+  struct Event {
+    StrokePtr entry;
+    bool is_painted = false;     ///< the reader gets the entry's data
+    bool tells_removal = false;  ///< before that, it is told that the entry removes strokes
+    Cursor id;                   ///< the cursor after the entry, which may be folded
+  };
+  Recipients to;
+  std::vector<Event> events = {};
+  std::size_t credit_bytes = 0;  ///< as in DeliverStrokes
 };
 
 /// Signals of one channel, for every recipient. Each is a message of its own.
@@ -110,6 +125,7 @@ struct SendError {
   std::string message;         ///< for people
   std::uint32_t retry_ms = 0;  ///< when to try again; 0: not given
   Channel channel = {};        ///< if the error ends a subscription
+  std::uint64_t limit = 0;     ///< with storage_full: the drawing's size limit in bytes. 0: the store is full
 };
 
 struct Present {
@@ -144,6 +160,9 @@ struct HistoryPage {
   Cursor cursor;
   bool more = false;
   bool complete = false;
+  /// Of the first page of the newest strokes, and of earlier pages: the older strokes lie before this place.
+  std::optional<PaintingPlace> before = {};
+  bool has_cursor = true;  ///< false for an earlier page, after which no reader continues
 };
 
 /// Sends `goaway` and closes the connection: the client should use another node.
@@ -220,6 +239,8 @@ struct Erase {
 struct MetaEntry {
   std::string name;   ///< 1 to 64 bytes
   std::string value;  ///< at most kMetaBytesMax
+  /// Later Appends need not wait for it. It is stored within about a second, so a crash may lose it.
+  bool may_wait = false;
 };
 constexpr std::size_t kMetaBytesMax = 2000;
 /// The entry in which a store reports a loss that it has found, as name_of(ResyncReason). The next start moves it into the NodeState.
@@ -250,6 +271,8 @@ struct Read {
   } removed = Removed::none;
   /// For a client: the gaps in place of permanently removed strokes need no running hash, which can take a read of the whole log.
   bool is_for_client = false;
+  /// Unless it is empty: only these origins, each up to the entry that has this number. Not with `since` or `removed`.
+  Cursor upto = {};
 };
 
 /// Look up the committed stroke of an op. Answered by OpFound.
@@ -288,7 +311,7 @@ struct RelayFromPeer {
 /// The answer to MergeLogs.
 struct LogsMerged {
   Ticket ticket = 0;
-  Receipts receipts;
+  Findings receipts;  ///< Receipts, or a HistoryReceipt for MergeLogs::history
 };
 
 /// Introduce this process to every process that has dialled it under the id `peer`.
@@ -338,7 +361,7 @@ struct Effect
     : std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
                    SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
                    Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer,
-                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked, LogsMerged> {
+                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked, LogsMerged, DeliverPlain> {
   using variant::variant;
   Effect();
   Effect(const Effect& other);

@@ -14,6 +14,8 @@
 #include "inkmesh/index.h"
 #include "inkmesh/mesh_message.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/painting_place.h"
+#include "inkmesh/problem.h"
 #include "inkmesh/revocation.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
@@ -91,6 +93,13 @@ struct KnownOp {
   }
 };
 
+/// How large a publish may make a drawing that has a size limit.
+enum class Allowance : std::uint8_t {
+  limit,
+  twice_the_limit,  ///< it erases something, which takes room until the history expires
+  unlimited,
+};
+
 struct Publish {
   ConnId conn = 0;
   RequestId id = 0;
@@ -106,6 +115,12 @@ struct Publish {
   std::shared_ptr<const RangeSet> removes = {};
   bool removes_op = false;    ///< removes the stroke with this op, and adds nothing. With `retry`
   bool is_op_unread = false;  ///< the caller would have to wait for the disk to set `known`. The core asks with FindOp
+  bool is_removal_checked =
+      false;  ///< only the core sets it: a retry that waits for peers is not checked a second time
+  Allowance allowance = Allowance::limit;  ///< a publish without `data` has at least twice_the_limit
+  std::uint64_t announced_bytes = 0;       ///< of the strokes that must follow it, and must fit too
+  std::string caller = {};                 ///< for the log, if it removes something permanently: "user ann"
+  std::uint64_t share = 0;                 ///< see ConnOpened
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -113,6 +128,7 @@ struct DeleteChannel {
   ConnId conn = 0;
   RequestId id = 0;
   Channel channel;
+  std::string caller = {};  ///< see Publish
 };
 
 /// Revokes tokens at all nodes. Answered by a SendAck for kDeletionsChannel, which follows this node's TokensRevoked.
@@ -125,7 +141,8 @@ struct SignalSent {
   ConnId conn = 0;
   Channel channel;
   Signal signal;
-  ClientName to = {};  ///< only this subscriber gets it; empty: all do
+  ClientName to = {};       ///< only this subscriber gets it; empty: all do
+  std::uint64_t share = 0;  ///< of a request over HTTP; see ConnOpened
 };
 
 struct PresenceRequest {
@@ -141,12 +158,16 @@ struct HistoryRequest {
   StartAt start;             ///< Kind::full, cursor, since or last
   bool stored_only = false;  ///< the strokes that this node has, at once. The page is never complete
   bool removed = false;      ///< with removed strokes, as far as a node has them in its history
+  bool is_plain = false;     ///< with Kind::last: only the strokes that are painted, in that order
+  std::optional<PaintingPlace> before =
+      {};  ///< with `is_plain`: the last strokes before this place, and not the newest ones
 };
 
-/// Gives the cluster logs of a folder. Answered by one LogsMerged.
+/// Gives the cluster logs of a folder, or a page of another store's history. Answered by one LogsMerged.
 struct MergeLogs {
   Ticket ticket = 0;  ///< chosen by the caller
   LogsGiven given;
+  std::optional<HistoryGiven> history = {};  ///< in place of `given`
 };
 
 // ---- from the store -------------------------------------------------------------------------------------------------
@@ -190,6 +211,8 @@ struct ReadDone {
   Cursor after = {};
   /// The strokes of the channel that were removed permanently (model/removal_marks.h).
   RangeSet forgotten = {};
+  /// With Read::Removed::alone: Compact::removed_at for each of `strokes`.
+  std::vector<std::uint64_t> removed_at = {};
 };
 
 /// The answer to a FindOp.
@@ -213,6 +236,7 @@ struct Compacted {
   /// its oldest stroke.
   std::uint64_t oldest_removed = 0;
   TimeUs oldest_removed_ts = 0;
+  std::uint64_t freed_bytes = 0;  ///< by which StoredChannel::bytes has shrunk
 };
 
 /// The answer to an Erase.
@@ -228,7 +252,7 @@ struct IndexAnswered {
   IndexAnswer answer;
 };
 
-/// The store's own check (store/common/store.h, VerifyProgress) has found records of the channel that the disk returns wrongly.
+/// The store's own check (store/common/disk_store.h, VerifyProgress) has found records of the channel that the disk returns wrongly.
 struct DamageFound {
   Channel channel;
   std::vector<ReadDone::Damaged> damaged;
@@ -246,6 +270,11 @@ struct StoreFill {
   }
 };
 
+/// Strokes have begun or ceased to arrive faster than checkpoints take them. If that goes on, all commits will have to wait.
+struct StoreBacklog {
+  bool has_backlog = false;
+};
+
 // ---- from the process -----------------------------------------------------------------------------------------------
 
 /// The memory that the node may still take. Until the first of these events there is enough.
@@ -256,10 +285,11 @@ struct FreeMemory {
   bool full = false;
 };
 
-/// A reload has replaced CoreSettings::client_limits and CoreSettings::checks_tokens.
+/// A reload has replaced CoreSettings::client_limits, CoreSettings::checks_tokens and CoreSettings::size_limits.
 struct LimitsChanged {
   LimitSettings limits;
   bool checks_tokens = false;
+  std::vector<SizeRule> size_limits = {};
 };
 
 /// The operator has given the node another list, which may lack the node itself. See core/rebalance/list_change.h.
@@ -283,7 +313,7 @@ struct RelayToPeer {
 /// What the process knows against this node, and the core does not: an expired certificate, for example. Replaces the
 /// reasons of the last such event.
 struct Impaired {
-  std::vector<std::string> reasons;  ///< as in `/readyz`: "certificate: it has expired". Empty: there are none
+  std::vector<Problem> reasons;  ///< as in `/readyz`: "certificate: it has expired". Empty: there are none
 };
 
 // ---- from the mesh --------------------------------------------------------------------------------------------------
@@ -320,7 +350,7 @@ struct PeerDialled {
   bool has_former_key = false;  ///< see SetPeers::former_keys
 };
 
-/// A peer's Hello is in another version of the mesh protocol, or in ours but from a release before 0.4.0. No other message of it can be read.
+/// A peer's Hello is in another version of the mesh protocol, or in ours but from a release before 0.5.0. No other message of it can be read.
 struct OtherVersion {
   NodeId peer;
   std::uint8_t version = 0;
@@ -356,7 +386,7 @@ struct Event
                    SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                    Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
                    PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain,
-                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused, MergeLogs> {
+                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused, MergeLogs, StoreBacklog> {
   using variant::variant;
   Event();
   Event(const Event& other);

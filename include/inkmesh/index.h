@@ -18,6 +18,7 @@
 #include "inkmesh/drawing_filter.h"
 #include "inkmesh/node_list.h"
 #include "inkmesh/revocation.h"
+#include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -71,6 +72,9 @@ struct StoredChannel {
   bool is_changed = false;           ///< it has got strokes since its last PutToRest
   bool is_leaving = false;           ///< a GiveAway has begun to erase its strokes, and must be repeated
   std::optional<Cursor> given = {};  ///< GiveAway::Item::own. Nothing: this node has never dropped its copy
+  // See model/drawing_size.h. Both may lack the strokes of the last seconds.
+  std::uint64_t bytes = 0;
+  std::uint64_t drawing_bytes = 0;  ///< of its whole drawing, with files and document
 };
 
 /// The part of the index that a starting core needs.
@@ -200,7 +204,7 @@ struct PutToRestDone {
 };
 
 /// Erases channels that their homes have, and keeps a record of each. Leaves out those with removed strokes in their history, which
-/// no other node may have. No Append of these channels is under way.
+/// a home may lack. No Append of these channels is under way.
 struct GiveAway {
   struct Item {
     Channel channel;
@@ -213,10 +217,26 @@ struct GivenAway {
   std::uint64_t strokes = 0;
 };
 
-using IndexQuery =
-    std::variant<LookUp, ListChannels, FilterDrawings, ListDue, SumRanges, PutToRest, GiveAway, ListRevocations>;
+/// Adds removed strokes from another store to a channel's history. Leaves out those that the log or the history has, those that were removed
+/// permanently, and those for which the log has no gap. If it adds any, the channel counts as changed, so that a new process plans their expiry.
+struct AddToHistory {
+  struct Entry {
+    StrokePtr stroke;
+    std::uint64_t removed_at = 0;  ///< see Compact. Not 0
+  };
+  Channel channel;
+  std::vector<Entry> entries;  ///< in any order
+  bool may_write = true;       ///< false: only finds out whether any would be added
+};
+struct AddedToHistory {
+  bool done = false;  ///< false: some entries are missing, because the store has no room or may not write
+  std::uint64_t oldest_removed = 0;  ///< the lowest `removed_at` that was added; 0: nothing was
+};
+
+using IndexQuery = std::variant<LookUp, ListChannels, FilterDrawings, ListDue, SumRanges, PutToRest, GiveAway,
+                                ListRevocations, AddToHistory>;
 /// In the order of IndexQuery.
 using IndexAnswer = std::variant<LookedUp, ChannelsListed, DrawingsFiltered, DueListed, RangesSummed, PutToRestDone,
-                                 GivenAway, RevocationsListed>;
+                                 GivenAway, RevocationsListed, AddedToHistory>;
 
 }  // namespace inkmesh

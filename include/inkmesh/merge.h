@@ -37,13 +37,13 @@ struct LogReceipt {
     stored,     ///< a quorum has the log up to GivenLog::last()
     lacking,    ///< the node needs the strokes past `head`. If there are none, it may have lost more than `lost` names
     deleted,    ///< the cluster has deleted the channel
-    forked,     ///< the cluster has other strokes under these numbers, and has taken nothing
+    forked,     ///< the cluster has, or will have, other strokes under these numbers, and has taken nothing
     elsewhere,  ///< give it to `home`
   };
 
   State state = State::waiting;
-  Seq head = 0;  ///< of the origin at this node
-  NodeId home = {};
+  Seq head = 0;                ///< of the origin at this node
+  NodeId home = {};            ///< with `lacking`: the origin's node if that process may still run. Ask it first
   RangeSet::Ranges lost = {};  ///< strokes that the cluster has lost to damage, and takes back if they are given
 };
 

@@ -55,20 +55,17 @@ struct GossipMessage {
 
 // ---- links: introduction --------------------------------------------------------------------------------------------
 
-/// A group of messages that not every release understands. The bits are sent, and never reused. Release 0.4.0 has all up to 64, and
-/// checks them before it sends such a message.
+/// A group of messages that not every release understands. The bits are sent, and never reused.
 enum class Capability : std::uint64_t {
   none = 0,
-  give_up = 2,     ///< NodesGivenUp
-  surveys = 4,     ///< SurveyQuestion and SurveyAnswer
-  witnesses = 8,   ///< Stored
-  backups = 16,    ///< the questions of inkmesh/backup.h
-  addressed = 32,  ///< AddressedSignal
-  own_tags = 64,   ///< each message has its own tag. A process without it is no peer: see wire::is_outdated()
-  merges = 128,    ///< LogsGiven and LossReport, since release 0.5.0
+  /// LogsGiven and LossReport, since release 0.5.0. A process without it is no peer: see wire::is_outdated()
+  merges = 128,
+  history = 256,    ///< HistoryGiven, since release 1.0.0
+  sizes = 512,      ///< SizeReport and SizesWanted, since release 1.0.0
+  backlogs = 1024,  ///< BacklogReport, since release 1.0.0
 };
-/// Those of this release.
-constexpr std::uint64_t kCapabilities = 255;
+/// Those of this release. The bits below 128 must stay, because release 0.5.0 checks them before it sends older messages.
+constexpr std::uint64_t kCapabilities = 2047;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -257,11 +254,6 @@ struct HistoryDone {
   bool needs_resync = false;  ///< the sender may have lost its history with its disk
 };
 
-/// Strokes of the channel were removed permanently. See core/retention/former_readers.h.
-struct Expunged {
-  Channel channel;
-};
-
 // ---- links: anti-entropy ------------------------------------------------------------------------------------------
 
 /// The hash of all channels in a range of channel_hash(), of which sender and receiver are homes. The range is given by
@@ -403,6 +395,17 @@ struct NodesGivenUp {
 /// The sender has a health problem, so the receiver must not send its clients there. See core/clients/admission.h.
 struct Unfit {};
 
+/// A home tells the size of a drawing that is or was at its limit. See core/clients/size_limits.h.
+struct SizeReport {
+  Channel drawing;
+  std::uint64_t bytes = 0;
+};
+
+/// The sender's backlog has begun or ended. See core/clients/backlogs.h.
+struct BacklogReport {
+  bool has_backlog = false;
+};
+
 /// Messages between the processes around two cores. The cores only pass them on.
 using RelayedMessage = std::variant<SurveyQuestion, SurveyAnswer>;
 
@@ -411,8 +414,8 @@ struct LinkMessage
     : std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
                    HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
                    PresenceWant, HistoryPull, HistoryRun, HistoryDone, NodesGivenUp, SurveyQuestion, SurveyAnswer,
-                   Stored, AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, Expunged, ListProgress,
-                   Uncounted, DroppingCopies, MayDropCopies, DropCopies, LossReport> {
+                   Stored, AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, ListProgress, Uncounted,
+                   DroppingCopies, MayDropCopies, DropCopies, LossReport, SizeReport, BacklogReport> {
   using variant::variant;
   LinkMessage();
   LinkMessage(const LinkMessage& other);
@@ -424,16 +427,15 @@ struct LinkMessage
 
 /// What a peer must have announced to be sent the question or the message.
 inline Capability capability_for(const Question& question) {
-  if (std::holds_alternative<LogsGiven>(question)) return Capability::merges;
-  return is_for_backup(question) ? Capability::backups : Capability::surveys;
+  if (std::holds_alternative<HistoryGiven>(question)) return Capability::history;
+  if (std::holds_alternative<SizesWanted>(question)) return Capability::sizes;
+  return std::holds_alternative<LogsGiven>(question) ? Capability::merges : Capability::none;
 }
 inline Capability capability_for(const LinkMessage& message) {
   if (const auto* const asked = std::get_if<SurveyQuestion>(&message)) return capability_for(asked->question);
-  if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;
-  if (std::holds_alternative<LossReport>(message)) return Capability::merges;
-  if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
-  if (std::holds_alternative<AddressedSignal>(message)) return Capability::addressed;
-  return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
+  if (std::holds_alternative<SizeReport>(message)) return Capability::sizes;
+  if (std::holds_alternative<BacklogReport>(message)) return Capability::backlogs;
+  return std::holds_alternative<LossReport>(message) ? Capability::merges : Capability::none;
 }
 
 /// All messages of one turn to one peer.

@@ -35,6 +35,7 @@ class RangeSet {
   void add(std::string_view name, NumberRange range);
   void add(const RangeSet& other);
   bool has(std::string_view name, std::uint64_t number) const;
+  static bool has(const Ranges& ranges, std::uint64_t number);
   /// Empty if the set lacks the name.
   const Ranges& of(std::string_view name) const;
   RangeSet without(const RangeSet& other) const;

@@ -2,6 +2,7 @@
 // only the sources that fill or read the status.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -59,6 +60,13 @@ struct LostStrokes {
   Channel channel;
   std::uint64_t strokes = 0;
   TimeUs since_us = 0;  ///< when the first of them was given up
+  TimeUs last_us = 0;   ///< when the last of them was given up
 };
+
+/// Lost strokes and similar permanent losses are reported for this long.
+constexpr TimeUs kLostShownUs = TimeUs{30} * 86'400 * 1'000'000;
+
+/// The channels with a fork that a node remembers. It notices further ones again when some have ended.
+constexpr std::size_t kForkedChannelsMax = 1000;
 
 }  // namespace inkmesh

@@ -1,14 +1,16 @@
 // What back ends can ask a cluster: which drawings have changed, which exist, who is connected, and how a node is doing. A node puts such a
-// question to its peers and joins their answers (src/surveys). These are the question to one node, and that node's answer.
+// question to its peers and joins their answers (src/services/surveys). These are the question to one node, and that node's answer.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "inkmesh/backup.h"
+#include "inkmesh/history.h"
 #include "inkmesh/merge.h"
 #include "inkmesh/types.h"
 
@@ -30,6 +32,8 @@ struct DrawingEntry {
   std::uint64_t version = 0;    ///< see core::version_of()
   TimeUs ts = 0;                ///< of its newest stroke
   std::string deleted_id = {};  ///< only for a deletion: kDrawingIdBytes
+  std::optional<std::uint64_t> bytes =
+      {};  ///< only in a SizePage: of the whole drawing, or of a file. Nothing: not measured yet
 };
 
 // ---- questions --------------------------------------------------------------------------------------------------------
@@ -47,6 +51,19 @@ struct NamesWanted {
   std::uint64_t limit = kEntriesMax;  ///< 1 to kEntriesMax
 };
 
+/// A list with sizes (model/drawing_size.h).
+struct SizesWanted {
+  /// The numbers are sent.
+  enum class Kind : std::uint8_t {
+    names,    ///< the answer to `names`
+    largest,  ///< the `limit` largest drawings and documents that pass `prefix`, the largest first
+    files,    ///< those of the drawing `prefix`, by their channels
+  };
+
+  Kind kind = Kind::names;
+  NamesWanted names = {};
+};
+
 struct ConnectionsWanted {
   Channel channel = {};   ///< that they have open: a drawing, or document_channel(). Empty: any or none
   std::string user = {};  ///< empty: any or none
@@ -57,13 +74,13 @@ struct StatusWanted {
   Channel channel = {};  ///< as in `/status?channel=`; may be empty
 };
 
-using Question =
-    std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted, LogsGiven>;
+using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted,
+                              LogsGiven, HistoryGiven, SizesWanted>;
 
 /// `inkmesh backup` or `inkmesh restore` asks it.
 inline bool is_for_backup(const Question& question) {
   return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question) ||
-         std::holds_alternative<LogsGiven>(question);
+         std::holds_alternative<LogsGiven>(question) || std::holds_alternative<HistoryGiven>(question);
 }
 
 // ---- answers ----------------------------------------------------------------------------------------------------------
@@ -78,6 +95,11 @@ struct ChangePage {
 struct NamePage {
   std::vector<DrawingEntry> entries = {};  ///< by channel
   Channel reached = {};                    ///< `after` of the next question. Empty: there are no more
+};
+
+struct SizePage {
+  NamePage names = {};
+  std::uint64_t drawing_bytes = 0;  ///< for files: the size of their drawing
 };
 
 struct ConnectionEntry {
@@ -98,7 +120,8 @@ struct StatusReport {
 constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
 
 /// In the order of Question.
-using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport, Receipts>;
+using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport, Receipts,
+                              HistoryReceipt, SizePage>;
 
 // ---- between nodes ----------------------------------------------------------------------------------------------------
 

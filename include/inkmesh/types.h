@@ -51,6 +51,7 @@ enum class ConnKind : std::uint8_t {
   http,      ///< an HTTP request
   transfer,  ///< the upload or download of a Yjs document for an HTTP request
   stream,    ///< an HTTP request that reads one channel as server-sent events
+  plain,     ///< the same in the plain form: one event for each stroke that is painted, with only its data
 };
 
 constexpr unsigned kConnShardShift = 56;
@@ -67,8 +68,14 @@ constexpr ConnId conn_as(ConnKind kind, ConnId conn) {
 constexpr bool is_http(ConnId conn) {
   return kind_of(conn) == ConnKind::http || kind_of(conn) == ConnKind::transfer;
 }
+constexpr bool is_stream(ConnKind kind) {
+  return kind == ConnKind::stream || kind == ConnKind::plain;
+}
 constexpr bool is_stream(ConnId conn) {
-  return kind_of(conn) == ConnKind::stream;
+  return is_stream(kind_of(conn));
+}
+constexpr bool is_plain(ConnId conn) {
+  return kind_of(conn) == ConnKind::plain;
 }
 constexpr unsigned shard_of(ConnId conn) {
   return static_cast<unsigned>(conn >> kConnShardShift);
@@ -120,6 +127,8 @@ Channel file_channel(std::string_view drawing, std::string_view file);
 /// has a name that no file can have. So clients cannot name it, and only nodes read and write it (docs/internals/decisions.md).
 Channel document_channel(std::string_view drawing);
 bool is_document(std::string_view channel);
+/// True for the result of file_channel(), unless it is a document.
+bool is_file(std::string_view channel);
 /// The drawing that a file's channel belongs to. Other channels belong to themselves.
 std::string_view drawing_of(std::string_view channel);
 /// True for 1 to 64 bytes of `A-Z a-z 0-9 _ . : -`.

@@ -22,6 +22,11 @@ Op ops_of_file(std::size_t bytes) {
   return 1 + (bytes + kFilePartBytes - 1) / kFilePartBytes;
 }
 
+std::size_t data_bytes_of_parts(std::size_t bytes) {
+  constexpr std::size_t quotes = 2;
+  return (bytes + 2) / 3 * 4 + (ops_of_file(bytes) - 1) * quotes;
+}
+
 std::string data_of_file(const std::string& type, std::string_view bytes, Op op) {
   if (op == 1) return '"' + type + ' ' + std::to_string(bytes.size()) + '"';
   std::string data = "\"";

@@ -20,6 +20,8 @@ struct FileContent {
 
 /// The number of strokes for a file of that size.
 Op ops_of_file(std::size_t bytes);
+/// The `data` of all its strokes but the first, in bytes.
+std::size_t data_bytes_of_parts(std::size_t bytes);
 /// `op`: 1 to ops_of_file().
 std::string data_of_file(const std::string& type, std::string_view bytes, Op op);
 /// Nothing if a part is missing or malformed.

@@ -1,7 +1,9 @@
 #include "access/jwk.h"
 
 #include <algorithm>
+#include <cctype>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include <openssl/bn.h>
@@ -57,24 +59,59 @@ std::string coordinate_of_p256(std::string bytes) {
   return std::string(size - std::min(size, bytes.size()), '\0') + bytes;
 }
 
+/// Empty if it is not set.
+std::string member_of(const JwkMembers& members, std::string_view name) {
+  const auto member = members.find(name);
+  return member == members.end() ? std::string() : member->second;
+}
+
+std::string standard_name_of(std::string name) {
+  std::transform(name.begin(), name.end(), name.begin(),
+                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return name == "keyops" ? "key_ops" : name;
+}
+
 }  // namespace
 
+void add_jwk_member(JwkMembers& members, const std::string& name, const JsonSlice& value) {
+  std::string text;
+  if (value.kind == JsonKind::string) {
+    text = json_unescape(value.text).value_or("");
+  } else if (value.kind == JsonKind::array && value.text.find('"') != std::string_view::npos) {
+    text = value.text;
+  }
+  if (text.empty()) return;
+  // A member with the exact name wins over one that only resembles it.
+  const std::string standard_name = standard_name_of(name);
+  if (standard_name == name || members.count(standard_name) == 0) members[standard_name] = std::move(text);
+}
+
+bool is_for_signatures(const JwkMembers& members) {
+  const std::string operations = member_of(members, "key_ops");
+  const auto allows = [&operations](const char* quoted) { return operations.find(quoted) != std::string::npos; };
+  return member_of(members, "use") != "enc" && (operations.empty() || allows(R"("verify")") || allows(R"("sign")"));
+}
+
+std::string type_of_jwk(const JwkMembers& members) {
+  const std::string type = member_of(members, "kty");
+  return type.substr(0, type.find("-HSM"));
+}
+
 KeyPtr key_of_jwk(const JwkMembers& members) {
-  const auto text = [&members](std::string_view name) {
-    const auto member = members.find(name);
-    return member == members.end() ? std::string() : member->second;
+  const auto bytes = [&members](std::string_view name) {
+    return decode_any_base64(member_of(members, name)).value_or(std::string());
   };
-  const auto bytes = [&text](std::string_view name) { return decode_any_base64(text(name)).value_or(std::string()); };
+  const std::string type = type_of_jwk(members);
   const bool is_private = members.count("d") != 0;
   KeyBuilder builder;
-  if (text("kty") == "RSA") {
+  if (type == "RSA") {
     builder.add_number(OSSL_PKEY_PARAM_RSA_N, bytes("n"));
     builder.add_number(OSSL_PKEY_PARAM_RSA_E, bytes("e"));
     if (is_private) builder.add_number(OSSL_PKEY_PARAM_RSA_D, bytes("d"));
     return builder.key("RSA", is_private);
   }
-  const std::string curve = text("crv");
-  if (text("kty") != "EC" || curve.empty()) return nullptr;
+  const std::string curve = member_of(members, "crv");
+  if (type != "EC" || curve.empty()) return nullptr;
   const std::string point = '\x04' + (curve == "P-256" ? coordinate_of_p256(bytes("x")) + coordinate_of_p256(bytes("y"))
                                                        : bytes("x") + bytes("y"));
   builder.add_point(curve.c_str(), point);

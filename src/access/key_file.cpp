@@ -317,21 +317,16 @@ class KeyReader {
 
   void read_object(std::string_view object, unsigned nesting) {
     JwkMembers members;
-    for_each_member(object, [&members](const std::string& name, const JsonSlice& value) {
-      if (value.kind == JsonKind::null) return;
-      // Of the list x5c only the first string counts: the others are certificates of issuers.
-      const bool is_string = value.kind == JsonKind::string;
-      if (is_string || name == "x5c" || name == "key_ops") {
-        members[name] = is_string ? json_unescape(value.text).value_or("") : std::string(value.text);
-      }
-    });
+    for_each_member(
+        object, [&members](const std::string& name, const JsonSlice& value) { add_jwk_member(members, name, value); });
     if (members.count("kty") != 0) return read_jwk(members);
     for_each_member(object,
                     [&](const std::string& name, const JsonSlice& value) { read_value(value, name, nesting + 1); });
   }
 
   void read_jwk(JwkMembers& members) {
-    if (members["kty"] == "oct") {
+    const std::string type = type_of_jwk(members);
+    if (type == "oct") {
       const auto secret = decode_any_base64(members["k"]);
       if (secret) file_.secrets.push_back(*secret);
       return;
@@ -340,19 +335,17 @@ class KeyReader {
     KeyPtr key = key_of_jwk(members);
     if (!key && !is_private) key = key_of_chain(members["x5c"]);
     if (!key) {
-      const bool is_known = members["kty"] == "RSA" || members["kty"] == "EC";
+      const bool is_known = type == "RSA" || type == "EC";
       return note(is_known ? "a JSON Web Key with a field that is missing or wrong. Download it again"
                            : "a JSON Web Key that is neither RSA nor EC. Let the issuer sign with RS256 or ES256",
                   !is_private);
     }
-    const std::string& operations = members["key_ops"];
-    const bool signs = members["use"] != "enc" &&
-                       (operations.empty() || contains(operations, "\"verify\"") || contains(operations, "\"sign\""));
+    const bool signs = is_for_signatures(members);
     add(is_private ? file_.private_keys : file_.public_keys,
         {std::move(key), members["kid"], signs ? members["alg"] : "encryption"});
   }
 
-  /// The key of the first certificate in a JSON list; null if there is none.
+  /// The key of the first certificate in a JSON list; null if there is none. The others are those of issuers.
   static KeyPtr key_of_chain(std::string_view json) {
     JsonScanner list(json, kJsonDepthMax);
     JsonSlice first;

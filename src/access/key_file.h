@@ -1,5 +1,5 @@
 // Finds keys and certificates in a file, in the forms that tools and identity providers write: PEM, DER, base64 or hex of
-// those, JWK, JWKS, and JSON objects of certificates. docs/operating/access.md lists them. Tokens, TLS and node keys share this reader.
+// those, JWK, JWKS, and JSON objects of certificates. docs/reference/tokens.md lists them. Tokens, TLS and node keys share this reader.
 #pragma once
 
 #include <string>

@@ -110,7 +110,9 @@ void NodeKey::save(const std::string& path) const {
   }
   if (!file && errno == EEXIST) throw file_error(path, "there is a key already. Remove the file to make a new one");
   if (!file || write(file.get(), text, static_cast<std::size_t>(size)) != size || fsync(file.get()) != 0) {
-    throw file_error(path, "cannot be written: " + std::string(std::strerror(errno)));
+    const std::string cause = std::strerror(errno);
+    if (file) unlink(path.c_str());  // the next attempt would take it for a key
+    throw file_error(path, "cannot be written: " + cause);
   }
 }
 

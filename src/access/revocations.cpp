@@ -31,6 +31,14 @@ TokenDigest id_digest(std::string_view jti) {
   return token_digest("jti:", jti);
 }
 
+std::string other_spelling(std::string_view sub) {
+  if (sub.find('@') == std::string_view::npos) return {};
+  std::string lower(sub);
+  for (char& c : lower)
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return lower == sub ? "" : lower;
+}
+
 Revocation revocation_of(const RevokedTokens& tokens, std::int64_t until_s) {
   return {tokens.token_id.empty() ? user_digest(tokens.user) : id_digest(tokens.token_id),
           tokens.before_s == 0 ? Revocation::kAllTokens : tokens.before_s, until_s};
@@ -49,6 +57,15 @@ void Revocations::add(const Revocation& revocation, std::int64_t now_s) {
   sort_by_clock(now_s);
   for (; all_.size() > kept_ && !ended_.empty(); ended_.erase(ended_.begin()))
     all_.erase(ended_.begin()->second);
+}
+
+void Revocations::load(const List& list, std::int64_t now_s) {
+  std::size_t limit = kept_;
+  std::vector<Revocation> stored = list(limit);
+  while (stored.size() == limit && is_in_force(stored.back(), now_s))
+    stored = list(limit *= 2);
+  for (const Revocation& revocation : stored)
+    add(revocation, now_s);
 }
 
 bool Revocations::has(const Revocation& revocation) const {

@@ -4,9 +4,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/mutex.h"
 #include "inkmesh/config.h"
@@ -21,6 +24,8 @@ constexpr std::int64_t kBeforeAheadMaxS = 900;
 TokenDigest user_digest(std::string_view sub);
 /// The same of `jti:` and the token's id.
 TokenDigest id_digest(std::string_view jti);
+/// A mail address with capital letters, in lower case: identity providers do not keep one spelling. Empty for any other id.
+std::string other_spelling(std::string_view sub);
 
 /// `until_s`: see Revocation.
 Revocation revocation_of(const RevokedTokens& tokens, std::int64_t until_s);
@@ -35,6 +40,10 @@ class Revocations {
   explicit Revocations(std::size_t kept = kRevocationsKept) : kept_(kept) {}
 
   void add(const Revocation& revocation, std::int64_t now_s);
+  /// Returns at most `limit` stored revocations, those that end last, and the latest first.
+  using List = std::function<std::vector<Revocation>(std::size_t limit)>;
+  /// Adds all that are in force, even beyond `kept`: nodes that were cut off from each other may each have accepted their limit.
+  void load(const List& list, std::int64_t now_s);
   bool has(const Revocation& revocation) const;
   /// True if a revocation in force applies to a token with this digest and this `iat`.
   bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;

@@ -118,6 +118,7 @@ SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const
   claims.member("jti", id);
   if (const LinkMaker made_by = maker_of(maker, now_s); !made_by.digests.empty())
     claims.member(kMakerClaim, claim_of(made_by));
+  if (link.keeps_history || maker.keeps_history) claims.member(kKeepHistoryClaim, true);
   claims.key(link.room.empty() ? "channels" : "rooms")
       .begin_object()
       .member(link.room.empty() ? link.drawing : link.room, name_of(link.right))

@@ -50,6 +50,7 @@ struct LinkRequest {
   std::string
       room;  ///< empty: the link is for the channel. Else for this room, whose drawing `drawing` is. Must not end in `*`
   Right right = Right::read;
+  bool keeps_history = false;  ///< see kKeepHistoryClaim
 };
 
 /// The `before` of a revocation that ends all links of this kind so far.

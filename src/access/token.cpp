@@ -146,6 +146,8 @@ class Claims : public Members {
       if (sign_in == name_of(known)) token.sign_in = known;
     }
     token.maker = maker_in(own_text(kMakerClaim));
+    const JsonSlice* const keeps_history = find(kKeepHistoryClaim);
+    token.keeps_history = keeps_history != nullptr && keeps_history->text == "true";
     return token;
   }
 
@@ -268,8 +270,16 @@ std::int64_t issue_time(const Token& token, std::int64_t now_s) {
 LinkMaker maker_of(const Token& token, std::int64_t now_s) {
   LinkMaker maker{{}, issue_time(token, now_s)};
   if (token.user != nullptr) maker.digests.push_back(token.user_digest);
-  if (!token.id.empty()) maker.digests.push_back(token.id_digest);
+  // A link has room for two.
+  if (!token.id.empty() || token.spelling_digest)
+    maker.digests.push_back(token.id.empty() ? *token.spelling_digest : token.id_digest);
   return maker;
+}
+
+std::string Access::caller() const {
+  if (token == nullptr) return "a client without a token";
+  if (token->user != nullptr) return "user " + token->user->id;
+  return token->id.empty() ? "a token without sub and jti" : "the link or token with jti " + token->id;
 }
 
 Access Access::to_room(std::string_view room, const Channel& drawing) const {
@@ -286,8 +296,11 @@ TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const R
       sign_in_(settings.sign_in),
       anonymous_(std::make_shared<const Rights>(settings.anonymous)),
       revocations_(std::move(revocations)) {
-  for (const RevokedTokens& tokens : settings.revoked)
+  for (RevokedTokens tokens : settings.revoked) {
     revoked_.push_back(revocation_of(tokens, INT64_MAX));
+    tokens.user = other_spelling(tokens.user);
+    if (!tokens.user.empty()) revoked_.push_back(revocation_of(tokens, INT64_MAX));
+  }
   for (const TokenKeySettings& key : settings.keys) {
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
@@ -355,7 +368,11 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
   auto token = std::make_shared<Token>(claims.token());
   token->key = signed_by;
   if (!token->id.empty()) token->id_digest = id_digest(token->id);
-  if (token->user != nullptr) token->user_digest = user_digest(token->user->id);
+  if (token->user != nullptr) {
+    token->user_digest = user_digest(token->user->id);
+    if (const std::string lower = other_spelling(token->user->id); !lower.empty())
+      token->spelling_digest = user_digest(lower);
+  }
   const std::int64_t valid_from_s = claims.seconds("nbf");
   const bool is_for_us = claims.is_for(audience_);
   if (!claims.error().empty()) return claims.error();
@@ -379,6 +396,7 @@ bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
   const auto ends_maker = [&](const TokenDigest& digest) { return revokes(digest, token.maker.issued_s, now_s); };
   return (!token.id.empty() && revokes(token.id_digest, issued_s, now_s)) ||
          (token.user != nullptr && revokes(token.user_digest, issued_s, now_s)) ||
+         (token.spelling_digest && revokes(*token.spelling_digest, issued_s, now_s)) ||
          std::any_of(token.maker.digests.begin(), token.maker.digests.end(), ends_maker);
 }
 

@@ -1,4 +1,4 @@
-// The tokens of clients: JSON Web Tokens (RFC 7519), which any JWT library can sign. docs/operating/access.md has their members.
+// The tokens of clients: JSON Web Tokens (RFC 7519), which any JWT library can sign. docs/reference/tokens.md has their members.
 #pragma once
 
 #include <cstddef>
@@ -33,19 +33,24 @@ inline constexpr std::string_view kSignInClaim = "inkmesh_sign_in";
 /// The value of that claim.
 std::string_view name_of(SignIn sign_in);
 
+/// If it is `true`, the token can remove nothing permanently.
+inline constexpr std::string_view kKeepHistoryClaim = "inkmesh_keep_history";
+
 /// The content of a valid token.
 struct Token {
   std::string id;  ///< `jti`; empty: none
   UserPtr user;    ///< null: it has no `sub`
   std::shared_ptr<const Rights> rights;
-  std::shared_ptr<const Rights> rooms;  ///< to documents of Yjs, by the names that apps give them
-  std::int64_t issued_s = 0;            ///< seconds since 1970; 0: not given
-  std::int64_t expires_s = 0;           ///< seconds since 1970
-  std::uint64_t key = 0;                ///< a hash of the key that signed it
-  TokenDigest id_digest = {};           ///< of `id`, if it has one
-  TokenDigest user_digest = {};         ///< of `user`, if it has one
+  std::shared_ptr<const Rights> rooms;              ///< to documents of Yjs, by the names that apps give them
+  std::int64_t issued_s = 0;                        ///< seconds since 1970; 0: not given
+  std::int64_t expires_s = 0;                       ///< seconds since 1970
+  std::uint64_t key = 0;                            ///< a hash of the key that signed it
+  TokenDigest id_digest = {};                       ///< of `id`, if it has one
+  TokenDigest user_digest = {};                     ///< of `user`, if it has one
+  std::optional<TokenDigest> spelling_digest = {};  ///< of other_spelling() of `user`, if there is one
   SignIn sign_in = SignIn::none;
-  LinkMaker maker = {};  ///< of a link from POST /links
+  LinkMaker maker = {};        ///< of a link from POST /links
+  bool keeps_history = false;  ///< see kKeepHistoryClaim
 };
 using TokenPtr = std::shared_ptr<const Token>;
 
@@ -62,6 +67,12 @@ struct Access {
   bool may(Right right, std::string_view channel) const {
     return rights == nullptr || rights->on(channel) >= right;
   }
+  /// False if its right `write` does not include permanent removals.
+  bool may_remove_permanently() const {
+    return token == nullptr || !token->keeps_history;
+  }
+  /// For the log: "user ann".
+  std::string caller() const;
   /// The rights to a room's document, whose drawing has this name.
   Access to_room(std::string_view room, const Channel& drawing) const;
   UserPtr user() const {

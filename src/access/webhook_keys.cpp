@@ -82,6 +82,12 @@ std::string WebhookSecrets::sign(std::string_view id, std::int64_t time_s, std::
   return header;
 }
 
+std::string WebhookSecrets::fingerprint() const {
+  WebhookSecrets sorted = *this;
+  std::sort(sorted.keys_.begin(), sorted.keys_.end());
+  return short_digest(sorted.sign("inkmesh key fingerprint", 0, {}));
+}
+
 WebhookKeys load_webhook_keys(const WebhookSettings& hook) {
   try {
     return {load_webhook_secrets(hook.secret_file), hook.ca_file.empty() ? nullptr : load_authorities(hook.ca_file)};

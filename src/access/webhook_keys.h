@@ -22,6 +22,9 @@ class WebhookSecrets {
   /// The value of the header webhook-signature: `v1,BASE64` for each secret. `time_s`: that of the header webhook-timestamp.
   std::string sign(std::string_view id, std::int64_t time_s, std::string_view body) const;
 
+  /// 8 digits that are equal for the same secrets, in any order. They help no more in guessing a secret than any signed call does.
+  std::string fingerprint() const;
+
  private:
   std::vector<std::string> keys_;
 };

@@ -53,6 +53,21 @@ inline std::optional<IpNetwork> parse_network(std::string_view text) {
   return network;
 }
 
+/// Not of the internet: a loopback or private address. Kubernetes and VPNs also use the shared addresses of RFC 6598.
+inline bool is_private_ip(const std::array<std::uint8_t, 16>& address) {
+  static const std::array networks = {parse_network("127.0.0.0/8"),   parse_network("10.0.0.0/8"),
+                                      parse_network("172.16.0.0/12"), parse_network("192.168.0.0/16"),
+                                      parse_network("100.64.0.0/10"), parse_network("::1"),
+                                      parse_network("fc00::/7")};
+  return std::any_of(networks.begin(), networks.end(), [&](const auto& network) { return network->contains(address); });
+}
+
+/// False also for a host name.
+inline bool is_public_host(std::string_view host) {
+  const std::optional<IpNetwork> address = parse_network(host);
+  return address && !is_private_ip(address->first);
+}
+
 /// The text for parse_network(). Equal networks have equal text.
 inline std::string format_network(const IpNetwork& network) {
   const auto* const address = reinterpret_cast<const in6_addr*>(network.first.data());

@@ -6,7 +6,7 @@
 
 namespace inkmesh {
 
-/// The drawing of a room of Yjs has a name that begins so (yjs/room_name.h).
+/// The drawing of a room of Yjs has a name that begins so (services/yjs/room_name.h).
 constexpr std::string_view kRoomPrefix = "yjs:";
 inline bool has_room_prefix(std::string_view channel) {
   return channel.substr(0, kRoomPrefix.size()) == kRoomPrefix;

@@ -1,8 +1,11 @@
-// Sizes as the cluster file has them.
+// Sizes as the cluster file has them, and for people.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdint>
+#include <cstdio>
 #include <string>
 #include <string_view>
 
@@ -22,6 +25,17 @@ inline std::string format_size(std::uint64_t bytes) {
     if (bytes >= one && bytes % one == 0) return std::to_string(bytes / one) + std::string(unit.name);
   }
   return "0B";
+}
+
+/// Rounded for people: "1.5 MiB".
+inline std::string size_text(std::uint64_t bytes) {
+  // Never in bytes.
+  const SizeUnit& unit = *std::find_if(kSizeUnits.begin(), kSizeUnits.end() - 2,
+                                       [bytes](const SizeUnit& each) { return bytes >> each.shift != 0; });
+  std::array<char, 32> digits{};
+  std::snprintf(digits.data(), digits.size(), "%.1f ",
+                std::ldexp(static_cast<double>(bytes), -static_cast<int>(unit.shift)));
+  return digits.data() + std::string(unit.name);
 }
 
 }  // namespace inkmesh

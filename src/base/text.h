@@ -39,6 +39,13 @@ inline bool ends_with(std::string_view text, std::string_view end) {
   return text.size() >= end.size() && text.substr(text.size() - end.size()) == end;
 }
 
+/// `from` must not be empty.
+inline std::string replace_all(std::string text, std::string_view from, std::string_view to) {
+  for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
+    text.replace(at, from.size(), to);
+  return text;
+}
+
 /// Without spaces and tabs at both ends.
 inline std::string_view trim(std::string_view text) {
   const std::size_t from = text.find_first_not_of(" \t");

@@ -12,7 +12,7 @@ if(INKMESH_SANITIZE)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
   endforeach()
 endif()
-# The files of deploy/ that `inkmesh init` writes.
+# The files of deploy/ that `inkmesh init` writes, and that `inkmesh apply` runs.
 macro(read_shipped variable name)
   file(READ ${CMAKE_SOURCE_DIR}/deploy/${name} ${variable})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/deploy/${name})
@@ -20,19 +20,21 @@ endmacro()
 read_shipped(haproxy_file haproxy.cfg)
 read_shipped(node_installer init/install-node)
 read_shipped(balancer_installer init/install-balancer)
+read_shipped(survey_script init/survey)
+read_shipped(retire_script init/retire)
 configure_file(init/shipped_files.cpp.in shipped_files.cpp @ONLY)
 target_sources(inkmesh_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/shipped_files.cpp)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/shipped_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_options(inkmesh_cli PRIVATE ${INKMESH_LESS_OPTIMIZED})
 # The command line is parsed once. Optimizing CLI11's templates would only double the time to compile them.
 set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)
-target_link_libraries(inkmesh_cli PUBLIC inkmesh_node inkmesh_http_client PRIVATE inkmesh_access inkmesh_config inkmesh_store inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
+target_link_libraries(inkmesh_cli PUBLIC inkmesh_wiring inkmesh_http_client PRIVATE inkmesh_access inkmesh_config inkmesh_store inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
 
 add_executable(inkmesh ../main.cpp)
 # Of a template or inline function that several objects have, the linker keeps the first copy. From libraries alone it would take the
 # commands first, and every stroke would run through their unoptimized copies. So the code that strokes pass through comes before them.
 set(link_order ${INKMESH_STROKE_FOLDERS} documents yjs access)
-set(without_strokes surveys config http_client cli)
+set(without_strokes surveys config http_client wiring cli)
 set(forgotten ${INKMESH_FOLDERS})
 list(REMOVE_ITEM forgotten ${link_order} ${without_strokes})
 if(forgotten)

@@ -15,6 +15,7 @@ Try it on this machine:
 
 Run it on servers:
   inkmesh init draw.example.org 10.0.0.7 10.0.0.8 ...    write the files and keys of a new cluster
+  inkmesh apply draw.example.org                         install them, or a change, on all machines
   inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
   inkmesh invite ann                                     let a person sign in and make boards
   inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
@@ -68,13 +69,26 @@ inline constexpr const char* kInitHelp = R"(Write the files and keys of a new cl
 
 Creates the folder NAME. In it, each server gets a folder with the cluster file, its key, the token secret, its firewall
 rules and a script that installs them. Another folder is for HAProxy, which terminates TLS. Give the addresses at which the
-machines reach each other. The command changes no server: it prints the commands that do.
+machines reach each other. The command changes no server: 'inkmesh apply' does, and so do the lines that it prints.
 
   inkmesh init draw.example.org 10.0.0.7 10.0.0.8 10.0.0.9 --balancer 10.0.0.2
-  inkmesh init draw.example.org 10.0.0.10      add a server
-  inkmesh init draw.example.org                pass on your edits of NAME/cluster.yaml and NAME/haproxy.cfg
+  inkmesh init draw.example.org 10.0.0.10        add a server
+  inkmesh init draw.example.org --new-key ws2    replace a node's key
+  inkmesh init draw.example.org                  pass on your edits of NAME/cluster.yaml and NAME/haproxy.cfg
 
-The command keeps your edits, never replaces a key, and can be repeated after any failure.
+The command keeps your edits, and can be repeated after any failure.
+)";
+
+inline constexpr const char* kApplyHelp = R"(Install the folder of 'inkmesh init' on all machines
+
+Logs in to each machine with ssh, shows its plan, and installs your edits of FOLDER/cluster.yaml, haproxy.cfg and
+token.secret in the right order. It waits until the nodes use them, restarts those that need it in turn, and retires
+removed servers. It asks before a step that cannot be undone, and can be repeated after any failure.
+
+  inkmesh apply draw.example.org
+  inkmesh apply draw.example.org --user debian
+
+The exit code is 4 if the folder is in force, but 'inkmesh status' has found problems.
 )";
 
 inline constexpr const char* kCheckHelp = R"(Find errors in a cluster file
@@ -187,6 +201,7 @@ The exit code is 0 if the node at URL gives its status, whatever that says. With
   0   every node has answered, and nothing is wrong or unfinished
   4   there are problems
   5   cannot tell: no problem is known, but nobody answers, the token is missing, or a node gave no status
+--wait also waits until all nodes have the same token keys, so that you can sign with a new key afterwards.
 
 With --details, the first table has these columns, among others:
   STATE           "ready" if the node accepts clients
@@ -208,9 +223,12 @@ without gaps or repetitions. It checks the order of the strokes: the exit code i
 stroke with "duplicate":true is probably a second copy of a retried stroke: draw each (client, op) once. A line with
 "removes" removes strokes; one with "first" and without "data" stands for removed strokes.
 
+With --last, standard error names the value of --before that scrolls back to the earlier strokes.
+
   inkmesh tail http://127.0.0.1:8081 drawing_demo
   inkmesh tail http://127.0.0.1:8081 drawing_demo --live
   inkmesh tail http://127.0.0.1:8081 drawing_demo --last 20
+  inkmesh tail http://127.0.0.1:8081 drawing_demo --last 20 --before=POSITION
   inkmesh tail http://127.0.0.1:8081 drawing_demo --once | jq -c .data > strokes.jsonl
 )";
 
@@ -298,7 +316,10 @@ Prints a line for each drawing, then for each Yjs document (yjs/ROOM): the time 
 
   inkmesh list http://127.0.0.1:8081
   inkmesh list http://127.0.0.1:8081 --documents --prefix 'team 7/' --json | jq -r .room
+  inkmesh list http://127.0.0.1:8081 --largest 10
   inkmesh list http://127.0.0.1:8081 --connections --channel drawing_demo
+
+A size includes history and files, before compression. --largest leaves out drawings below 64 KiB.
 
 In a cluster with tokens this needs the right admin on *. Without tokens, names are secrets: run the command on the node's
 own machine, or give it the node's admin address. The exit code is 5 if the list may be incomplete, because nodes do not
@@ -340,32 +361,36 @@ generations: systemctl enable --now inkmesh-backup.timer
   4   damaged or too old, or a run hangs
   5   no run has been complete yet
 
+--check-generation does the same with the newest generation of the nightly backup, on any machine that has its
+/etc/inkmesh/backup.env and password. It exits with 4 if that generation cannot be read.
+
 'inkmesh restore' brings back everything, and 'inkmesh export FOLDER CHANNEL' one drawing or document.
 )";
 
 inline constexpr const char* kRestoreHelp = R"(Add a backup, or a stopped node's store, to a running cluster
 
-Sends the cluster the strokes that it lacks, while people draw. Nothing that the cluster has is lost, and nothing that it has
-removed or deleted returns. It succeeds once a quorum has everything, and can be repeated after any failure. A folder of
-another cluster needs a confirmation, unless this cluster is empty.
+Sends the cluster the strokes that it lacks, and the history of erased ones, while people draw. Nothing that the cluster has is
+lost, and nothing that it has removed or deleted returns. It succeeds once a quorum has everything, and can be repeated after
+any failure. A folder of another cluster needs a confirmation, unless this cluster is empty.
 
   inkmesh restore /backup/inkmesh https://draw.example.org
 
-With --node and without a URL, it makes the first store of a new node from a backup. That also brings back the history of
-removed strokes. Run it on each server before the first start of the nodes.
+With --node and without a URL, it makes the first store of a new node from a backup. Run it on each server before the first
+start of the nodes.
 
   inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
 
-The exit code is 5 if the folder is damaged or forked, or the backup is empty, was never complete, or was begun after a loss.
-All that is intact is then restored. A data.mdb that was cut short may not open at all, which exits with 1.
+The exit code is 5 if the folder is damaged or forked, or the backup is empty or was never complete. It is also 5 if the
+folder cannot end the warning about lost disks. All that is intact is then restored.
+A data.mdb that was cut short may not open at all, which exits with 1.
 )";
 
 inline constexpr const char* kRetireHelp = R"(Erase the store of a node that was removed from the cluster
 
 Run it as root on the removed node's server, once the other nodes have a cluster file without that node. It waits for the
 change, stops the node and disables its service, and sends the cluster any strokes that it lacks. Only when a quorum has all
-of them does it erase the store. It keeps the store of a member, and can be repeated after any failure.
-It also erases the old store of a node that now runs on another machine.
+of them, and the cluster has the history of erased strokes, does it erase the store. It keeps the store of a member, and can be
+repeated after any failure. It also erases the old store of a node that now runs on another machine.
 
   inkmesh retire
 )";

@@ -199,6 +199,16 @@ void describe_init(CLI::App& command, InitArguments& arguments) {
   command.add_option("--balancer", arguments.balancers, "Address of a load balancer; by default the first server")
       ->type_name("ADDRESS")
       ->allow_extra_args(false);
+  command.add_option("--new-key", arguments.new_keys, "Replace the key of this node")
+      ->type_name("ID")
+      ->allow_extra_args(false);
+}
+
+void describe_apply(CLI::App& command, ApplyArguments& arguments) {
+  add(command, "FOLDER", arguments.folder, "The folder that 'inkmesh init' has written", "")->required();
+  add(command, "-u,--user", arguments.user, "Log in as this user: root, or one who may use sudo", "USER")
+      ->check(not_empty);
+  command.add_flag("-y,--yes", arguments.yes, "Do not ask before steps that cannot be undone");
 }
 
 void describe_keygen(CLI::App& command, KeygenArguments& arguments) {
@@ -305,6 +315,10 @@ void describe_tail(CLI::App& command, TailArguments& arguments) {
       ->check(number_of("strokes", 0, kLastMax));
   start->add_flag("--live", arguments.live, "With new strokes");
   start->require_option(0, 1);
+  add(command, "--before", arguments.before,
+      "With --last: print the N visible strokes before this position, which an earlier run has printed, and exit",
+      "POSITION")
+      ->check(not_empty);
   command.add_flag(
       "--once", arguments.once,
       "Exit after the stored strokes; exit code 1 if no node can confirm within 10 s that none is missing");
@@ -359,6 +373,9 @@ void describe_list(CLI::App& command, ListArguments& arguments) {
   CLI::Option* documents = command.add_flag("--documents", arguments.documents, "Only documents")->excludes(drawings);
   CLI::Option* connections = command.add_flag("--connections", arguments.connections, "List connections instead")
                                  ->excludes(prefix, drawings, documents);
+  add(command, "--largest", arguments.largest, "Only the N largest drawings and documents, with their sizes", "N")
+      ->check(number_of("drawings", 1, 1000))
+      ->excludes(drawings, documents, connections);
   add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")
       ->each(warn_if_empty("--channel"))
       ->needs(connections);
@@ -382,9 +399,8 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
   add(command, "FOLDER", arguments.folder, "The backup, on a local disk; the first run creates it", "");
   add_token(command, arguments.token);
   CLI::Option* check = command.add_flag("--check", arguments.check, "Check the backup instead; takes only FOLDER");
-  add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")
-      ->check(not_empty)
-      ->needs(check);
+  add(command, "--max-age", arguments.max_age, "With a check: the age at which it fails: 26h, 8d", "TIME")
+      ->check(not_empty);
   add(command, "-c,--config", arguments.config, "The cluster file, for the token and in place of a URL", "FILE")
       ->check(not_empty)
       ->excludes(check);
@@ -392,11 +408,19 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
       ->check(not_empty)
       ->excludes(check);
   command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");
+  CLI::Option* const generation = command.add_flag("--check-generation", arguments.check_generation,
+                                                   "Unpack and check the newest generation; a FOLDER keeps it");
+  CLI::Option* const nightly = command.add_flag("--nightly", arguments.nightly, "Do what the nightly timer does");
+  for (const char* const name : {"FOLDER", "--check", "--config", "--warn-after"}) {
+    generation->excludes(name);
+    nightly->excludes(name);
+  }
+  nightly->excludes("URL")->excludes(generation);
 }
 
 void describe_restore(CLI::App& command, RestoreArguments& arguments) {
   add(command, "FOLDER", arguments.folder, "A backup or a node's store, which stays unchanged", "")->required();
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer; optional for root on a server", "");
   add_token(command, arguments.token);
   command.add_flag("-y,--yes", arguments.yes, "Do not ask before restoring a folder of another cluster");
   add(command, "-c,--config", arguments.config, "The cluster file. With a URL, its secret signs the token", "FILE");
@@ -466,15 +490,11 @@ int with_own_token(const Arguments& given) {
 
 /// An error repeats a misplaced word of the command line, which may have a token or a password.
 std::string without_credentials(std::string message, const std::vector<std::string>& words) {
-  const auto replace = [&message](const std::string& secret, const std::string& shown) {
-    for (std::size_t at = 0; (at = message.find(secret, at)) != std::string::npos; at += shown.size())
-      message.replace(at, secret.size(), shown);
-  };
   for (const std::string& word : words) {
     const std::string token = word.substr(std::min(word.find("eyJ"), word.size()));  // the base64 of {"
     if (word.find("://") != std::string::npos && word.find('@') != std::string::npos)
-      replace(word, without_secrets(word));
-    if (std::count(token.begin(), token.end(), '.') >= 2) replace(token, "(a token)");
+      message = replace_all(std::move(message), word, without_secrets(word));
+    if (std::count(token.begin(), token.end(), '.') >= 2) message = replace_all(std::move(message), token, "(a token)");
   }
   return message;
 }
@@ -520,6 +540,7 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "node", kNodeHelp, describe_node, run_node);
   add_command(program, chosen, "dev", kDevHelp, describe_dev, run_dev);
   add_command(program, chosen, "init", kInitHelp, describe_init, run_init);
+  add_command(program, chosen, "apply", kApplyHelp, describe_apply, run_apply);
   add_command(program, chosen, "check", kCheckHelp, describe_check, run_check);
   add_command(program, chosen, "keygen", kKeygenHelp, describe_keygen, run_keygen);
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);

@@ -106,6 +106,26 @@ std::vector<std::string> hosts_meant(const std::string& host) {
   return {host};
 }
 
+Address direct_client_address(const NodeSettings& node) {
+  const Address& address = node.client.advertise;
+  return is_wildcard(address) ? Address{node.mesh.advertise.host, address.port} : address;
+}
+
+std::optional<Address> direct_admin_address(const NodeSettings& node) {
+  if (!node.admin || !is_wildcard(*node.admin)) return node.admin;
+  return Address{node.mesh.advertise.host, node.admin->port};
+}
+
+UrlParts split_url(const std::string& url) {
+  const bool tls = url.rfind("https://", 0) == 0;
+  const std::size_t begin = url.find("://") + 3;
+  const std::size_t end = std::min(url.find('/', begin), url.size());
+  const std::string place = url.substr(begin, end - begin);
+  std::optional<Address> address = parse_address(place);
+  if (!address) address = parse_address(place + (tls ? ":443" : ":80"));
+  return {tls, address.value_or(Address()), url.substr(end)};
+}
+
 bool is_wildcard(const Address& address) {
   return address.host == "0.0.0.0" || address.host == "::";
 }

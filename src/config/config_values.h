@@ -23,6 +23,19 @@ std::vector<std::string> hosts_meant(const std::string& host);
 /// True for 0.0.0.0 and ::, which are only good for listening.
 bool is_wildcard(const Address& address);
 
+/// Where the node itself takes clients, as other machines reach it. A URL that it advertises may lead to any node.
+Address direct_client_address(const NodeSettings& node);
+/// Where other machines reach the node's admin address. Nothing: it has none.
+std::optional<Address> direct_admin_address(const NodeSettings& node);
+
+struct UrlParts {
+  bool tls = false;
+  Address address;
+  std::string path;  ///< empty, or with a slash only in front
+};
+/// Of a NodeSettings::client_url that is not empty.
+UrlParts split_url(const std::string& url);
+
 /// Parses a time as RFC 3339 writes it, such as "2026-12-22T13:30:00.123+01:00", or a date, which stands for its first moment
 /// in UTC. Returns seconds since 1970; a part of a second counts as a whole one.
 std::optional<std::int64_t> parse_time(std::string_view text);

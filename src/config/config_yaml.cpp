@@ -20,6 +20,7 @@
 #include "base/cluster_config.h"
 #include "base/ip_network.h"
 #include "base/json_writer.h"
+#include "base/size_text.h"
 #include "config/config_access.h"
 #include "config/config_documents.h"
 #include "config/config_numbers.h"
@@ -39,6 +40,8 @@ constexpr std::uint64_t kAckMax = 16;
 
 /// The longest time of a KeepRule: 100 years.
 constexpr std::uint64_t kKeepDaysMax = 36'500;
+constexpr std::uint64_t kSizeLimitMin = std::uint64_t{64} << 10;
+constexpr std::uint64_t kSizeLimitMax = std::uint64_t{64} << 40;
 
 // ---- nodes ----------------------------------------------------------------------------------------------------------
 
@@ -335,18 +338,44 @@ std::vector<std::string> read_proxies(const Entry& list, Mistakes& mistakes) {
                    });
 }
 
+/// The key `channels` of a rule. Empty after a mistake.
+std::string read_channels(Section& rule, Mistakes& mistakes) {
+  const Entry* const channels = rule.require("channels", kPatternExpected);
+  if (channels == nullptr) return {};
+  const std::string text = channels->value.IsScalar() ? channels->value.Scalar() : std::string();
+  const auto pattern = parse_pattern(text);
+  const std::string hint = text.rfind("yjs/", 0) == 0 ? " (rooms of Yjs are named yjs:ROOM here)" : "";
+  if (!pattern) refuse(*channels, kPatternExpected + hint, mistakes);
+  return pattern.value_or(std::string());
+}
+
+std::vector<SizeRule> read_size_limits(const Entry& list, Mistakes& mistakes) {
+  std::vector<SizeRule> rules;
+  for (const Entry& entry :
+       items_of(list, "a list of rules, as in [{channels: \"drawing_*\", size: 256MiB}]", mistakes)) {
+    SizeRule& rule = rules.emplace_back();
+    Section section(entry, mistakes);
+    rule.channels = read_channels(section, mistakes);
+    if (section.require("size", "a size such as 256MiB") != nullptr)
+      section.read({"", "size", Unit::bytes, kSizeLimitMin, kSizeLimitMax, &rule.bytes});
+    section.finish();
+  }
+  return rules;
+}
+
+std::string size_limits_yaml(const std::vector<SizeRule>& rules) {
+  std::string out;
+  for (const auto& [channels, bytes] : rules)
+    out += "  - {channels: " + json_string(channels) + ", size: " + format_size(bytes) + "}\n";
+  return out.empty() ? out : "size_limits:\n" + out;
+}
+
 std::vector<KeepRule> read_keep(const Entry& list, Mistakes& mistakes) {
   std::vector<KeepRule> rules;
   for (const Entry& entry : items_of(list, "a list of rules, as in [{channels: \"chat_*\", days: 30}]", mistakes)) {
     KeepRule& rule = rules.emplace_back();
     Section section(entry, mistakes);
-    if (const Entry* channels = section.require("channels", kPatternExpected)) {
-      const std::string text = channels->value.IsScalar() ? channels->value.Scalar() : std::string();
-      const auto pattern = parse_pattern(text);
-      const std::string hint = text.rfind("yjs/", 0) == 0 ? " (rooms of Yjs are named yjs:ROOM here)" : "";
-      if (!pattern) refuse(*channels, kPatternExpected + hint, mistakes);
-      rule.channels = pattern.value_or(std::string());
-    }
+    rule.channels = read_channels(section, mistakes);
     section.read({"", "days", Unit::count, 1, kKeepDaysMax, &rule.days});
     section.read({"", "strokes", Unit::count, 1, UINT32_MAX, &rule.strokes});
     section.read({"", "idle_days", Unit::count, 1, kKeepDaysMax, &rule.idle_days});
@@ -450,6 +479,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   }
   read_access(file, config, mistakes);
   if (const Entry* list = file.find("keep")) config.keep = read_keep(*list, mistakes);
+  if (const Entry* list = file.find("size_limits")) config.size_limits = read_size_limits(*list, mistakes);
   if (const Entry* list = file.find("documents")) config.documents = read_document_rules(*list, mistakes);
   if (const Entry* list = file.find("origins")) config.origins = read_origins(*list, text, mistakes);
   if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_proxies(*list, mistakes);
@@ -562,8 +592,9 @@ std::string to_yaml(const ClusterConfig& config) {
   out += "limits:\n";
   add_numbers("limits");
   out += access_yaml(config);
-  return out + keep_yaml(config.keep) + documents_yaml(config.documents) + list_yaml("origins", config.origins) +
-         list_yaml("trusted_proxies", config.trusted_proxies) + webhooks_yaml(config.webhooks);
+  return out + keep_yaml(config.keep) + size_limits_yaml(config.size_limits) + documents_yaml(config.documents) +
+         list_yaml("origins", config.origins) + list_yaml("trusted_proxies", config.trusted_proxies) +
+         webhooks_yaml(config.webhooks);
 }
 
 }  // namespace inkmesh::config

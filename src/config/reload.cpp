@@ -56,7 +56,7 @@ ConfigChanges compare(const ClusterConfig& running, const ClusterConfig& next, c
   ConfigChanges changes;
   for (const auto& [key, value] : wanted) {
     if (taken[key] != before[key]) changes.applied.push_back(key);
-    if (taken[key] != value) changes.needs_restart.push_back(key == kKeysOfNodes ? "encryption of links" : key);
+    if (taken[key] != value) changes.needs_restart.push_back(key == kKeysOfNodes ? kEncryptionOfLinks : key);
   }
   return changes;
 }

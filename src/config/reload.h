@@ -8,6 +8,9 @@
 
 namespace inkmesh::node {
 
+/// Stands in `needs_restart` if the file has keys for the links and the process has none, or the other way round.
+constexpr const char* kEncryptionOfLinks = "encryption of links";
+
 /// Keys of the cluster file whose values differ, such as `limits.publish_per_s`.
 struct ConfigChanges {
   std::vector<std::string> applied;        ///< take effect in the running node

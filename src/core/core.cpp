@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/parts.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh {
 
@@ -32,7 +33,7 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 Core::Parts::Parts(const CoreSettings& given, const StoreAtStart& stored)
     : ClusterParts(given, stored, *this),
       LogParts(settings, *this, *this),
-      ReplicationParts(settings.limits, basics),
+      ReplicationParts(settings.limits, basics, witnessed, core::first_request(settings.seed, 5)),
       SyncParts(settings, *this, *this, *this),
       RebalanceParts(settings, *this, basics, *this, *this),
       ClientParts(settings, basics, membership, interest, *this, *this),
@@ -74,7 +75,10 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
   std::visit(Cases{
                  [&](ConnClosed& one) { subscriptions.on_closed(one.conn); },
                  [&](SendCredit& one) { subscriptions.on_credit(one); },
-                 [&](Publish& one) { publisher.publish(*log, std::move(one)); },
+                 [&](Publish& one) {
+                   backlogs.on_publish(one);
+                   publisher.publish(*log, std::move(one));
+                 },
                  [&](Subscribe& one) { on(one, *log); },
                  [&](HistoryRequest& one) { on(one, *log); },
                  [&](DamageFound& one) { on(one, *log); },
@@ -82,6 +86,7 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
                  [&](Revoke& one) { deletions.request(one); },
                  [&](Erased& one) { deletions.on_erased(one); },
                  [&](OpFound& one) { logs.store().answer(std::move(one)); },
+                 [&](StoreBacklog& one) { backlogs.on_store(one); },
                  [&](Impaired& one) { impairments = one.reasons; },
                  [&](GiveUpNodes& one) { list_change.give_up(one.nodes); },
                  [&](auto& other) { on(other); },
@@ -97,7 +102,7 @@ void Core::end_turn(const Now& now, Effects& effects) {
 MonotonicMs Core::next_wakeup() const {
   const Parts& parts = *parts_;
   const bool pending = parts.subscriptions.pending() || parts.presence.pending() || parts.catch_up.pending() ||
-                       parts.replication.pending();
+                       parts.replication.pending() || parts.removals.pending();
   if (pending) return parts.tick_ms;
   return std::min({parts.tick_ms + core::kTickMs, parts.signals.next_ms(), parts.repeated.next_ms()});
 }
@@ -123,6 +128,10 @@ bool Core::reading() const {
 
 bool Core::behind() const {
   return parts_->logs.behind() || parts_->in_flight.behind() || parts_->delayed.behind();
+}
+
+bool Core::has_backlog() const {
+  return parts_->backlogs.exist();
 }
 
 Cursor Core::visible(const Channel& channel) const {
@@ -184,6 +193,7 @@ void Core::Parts::end_turn() {
   }
   repeated.flush();
   merges.advance();
+  history_intake.advance();
   // After all confirmations and commits of the turn: one look at the copies of each origin.
   replication.take_progress([this](ChannelLog& log, OriginLog& origin_log) { acks.check(log, origin_log); });
   list_change.note_strokes(publisher.accepted() != 0);
@@ -323,13 +333,18 @@ void Core::Parts::on(HistoryRequest& event, const ChannelLog& log) {
 }
 
 void Core::Parts::on(MergeLogs& event) {
+  const bool is_excluded = hellos.role().excluded.has_value() || publisher.draining();
+  if (event.history) {
+    const bool is_steady = !is_excluded && !anti_entropy.needs_resync() && cluster.next() == nullptr;
+    return history_intake.request(event.ticket, std::move(*event.history), is_steady);
+  }
   using Refusal = Receipts::Refusal;
   const auto needs_room = [](const GivenLog& log) { return !log.strokes.empty() && log.channel != kDeletionsChannel; };
   const std::vector<GivenLog>& given = event.given.logs;
   Refusal refusal = Refusal::none;
   if (publisher.store_is_full() && std::any_of(given.begin(), given.end(), needs_room)) refusal = Refusal::full;
   if (anti_entropy.needs_resync()) refusal = Refusal::resyncing;
-  if (!hellos.role().excluded.empty() || publisher.draining()) refusal = Refusal::excluded;
+  if (is_excluded) refusal = Refusal::excluded;
   merges.request(std::move(event), refusal);
 }
 
@@ -348,16 +363,18 @@ void Core::Parts::on(const Committed& event) {
   delayed.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (!stroke.became_visible) continue;
-    fan_out.deliver(*stroke.log, stroke.stroke);
+    fan_out.deliver(*stroke.log, *stroke.origin_log, stroke.stroke);
     if (stroke.from == core::kFromClient) forwarding.forward(*stroke.log);
   }
   replication.on_committed(strokes);
   compaction.on_committed(strokes, event.duplicates);
   orphans.on_committed(strokes, event.duplicates);
+  removals.on_committed(strokes);
   notices.on_committed(strokes);
   former_readers.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
-    if (stroke.stroke->removes != nullptr) lost.remove(stroke.log->name, *stroke.stroke->removes);
+    size_limits.review(*stroke.log);
+    if (stroke.stroke->removes != nullptr) lost.remove(*stroke.log, *stroke.stroke);
     if (stroke.log->name == kDeletionsChannel) {
       on_deletion(*stroke.stroke, true);
     } else if (stroke.from == core::kFromClient && stroke.stroke->seq % kStrokesOfUse == 1) {
@@ -430,6 +447,8 @@ void Core::Parts::on(ReadDone& event) {
 
 void Core::Parts::on(Compacted& event) {
   want_repairs(event.channel, event.damaged);
+  if (ChannelLog* const log = logs.find(event.channel); log != nullptr && event.removed != 0)
+    removals.on_compacted(*log);
   logs.store().answer(std::move(event));
 }
 
@@ -514,6 +533,7 @@ void Core::Parts::on(const FreeMemory& event) {
 void Core::Parts::on(const LimitsChanged& event) {
   client_limits = event.limits;
   checks_tokens = event.checks_tokens;
+  size_limits.set_rules(event.size_limits);
   connections.set_unsent_bytes_max(client_limits.outbox_bytes);
 }
 
@@ -589,17 +609,18 @@ void Core::Parts::gossip(GossipBody body) {
 
 void Core::Parts::admit_clients() {
   hellos.update_role();
-  const std::string& excluded = hellos.role().excluded;
+  const std::optional<Problem>& excluded = hellos.role().excluded;
   core::Admission::State health;
   health.draining = publisher.draining();
   health.excluded = excluded;
-  if (publisher.store_is_full()) health.faults.emplace_back("full: the disk has no space for new strokes");
-  if (clocks.is_wrong()) health.faults.push_back("clock: " + clocks.error());
+  if (publisher.store_is_full())
+    health.faults.push_back({ProblemCode::store_full, "full: the disk has no space for new strokes"});
+  if (clocks.is_wrong()) health.faults.push_back({ProblemCode::clock_wrong, "clock: " + clocks.error()});
   health.faults.insert(health.faults.end(), impairments.begin(), impairments.end());
   if (const char* const waits = waits_for()) health.starting = waits;
   admission.tick(std::move(health));
   // Clients draw until it is their turn to go.
-  publisher.exclude(admission.has_clients() ? std::string() : excluded);
+  publisher.exclude(excluded && !admission.has_clients() ? excluded->text : std::string());
 }
 
 }  // namespace inkmesh

@@ -19,6 +19,7 @@ void Core::Parts::check_invariants() const {
   for (const auto& [key, log] : logs.channels()) {
     require(!log->is_known() || log->homes == cluster.homes(log->hash),
             "a channel's homes follow the node list in force");
+    replication.check_invariants(*log);
     std::size_t retried_acks = 0;
     for (const auto& [origin, origin_log] : log->origins) {
       const std::vector<core::PendingAck>& waiting_acks = origin_log.pending_acks;

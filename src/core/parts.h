@@ -95,7 +95,6 @@ struct Core::Parts final : core::Router,
   void on(core::NodeIx peer, HistoryPull& pull, core::ChannelLog& log);
   void on(core::NodeIx peer, const PullDone& done, core::ChannelLog& log);
   void on(core::NodeIx peer, const HashWanted& wanted, core::ChannelLog& log);
-  void on(core::NodeIx peer, const Expunged& notice, core::ChannelLog& log);
   void on(core::NodeIx peer, Pull& message);
   void on(core::NodeIx peer, Heads& message);
   void on(core::NodeIx peer, const InterestWant& message);
@@ -135,7 +134,7 @@ struct Core::Parts final : core::Router,
   void send_heartbeat();
   void end_turn();
 
-  std::vector<std::string> not_ready_reasons() const;
+  std::vector<Problem> not_ready_reasons() const;
   /// A peer answers but has not called back, so the two could not acknowledge a stroke if a rolling restart stopped the next node.
   bool awaits_calls() const;
   /// The reason why a starting node waits; null: it does not.
@@ -149,7 +148,7 @@ struct Core::Parts final : core::Router,
 
   core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
-  std::vector<std::string> impairments;          ///< see Impaired
+  std::vector<Problem> impairments;              ///< see Impaired
   bool was_ready = false;
   MonotonicMs started_ms = 0;
   MonotonicMs awaited_calls_ms = 0;  ///< the last tick with awaits_calls()

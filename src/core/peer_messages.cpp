@@ -150,16 +150,23 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  [&](HistoryPull& one) { with_log(peer, one, one.channel, Urgency::urgent); },
                  [&](Fetch& one) { with_log(peer, one, one.channel, Urgency::background); },
                  [&](HashWanted& one) { with_log(peer, one, one.channel, Urgency::background); },
-                 [&](Expunged& one) { with_log(peer, one, one.channel, Urgency::background); },
                  [&](HistoryRun& one) {
                    received_strokes[peer] += one.run.strokes.size();
                    history_pages.on_run(peer, one);
                  },
                  [&](HistoryDone& one) { history_pages.on_done(peer, one); },
-                 [&](LacksStroke& one) { repairs.on_lacks(peer, one); },
-                 [&](HashFound& one) { hashes.on_answer(one); },
+                 [&](LacksStroke& one) {
+                   repairs.on_lacks(peer, one);
+                   delayed.on_lacks(peer, one);
+                 },
+                 [&](HashFound& one) {
+                   forks.on_hash(peer, one);
+                   hashes.on_answer(one);
+                 },
                  [&](Unfit&) { admission.on_unfit(peer); },
                  [&](StoreFull&) { membership.set_full(peer, true); },
+                 [&](SizeReport& one) { size_limits.on_report(peer, one); },
+                 [&](BacklogReport& one) { backlogs.on_report(peer, one); },
                  [&](Stored& one) { witnesses.on_report(peer, one); },
                  [&](InterestFull& one) { on_interest(peer, interest.apply(peer, one)); },
                  [&](Digest& one) { anti_entropy.on_digest(peer, one); },
@@ -176,7 +183,9 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  [&](SignalMessage& one) { signals.on_peer(peer, one); },
                  [&](AddressedSignal& one) { signals.on_peer(one); },
                  [&](SurveyQuestion& one) { relay(std::move(one)); },
-                 [&](SurveyAnswer& one) { relay(std::move(one)); },
+                 [&](SurveyAnswer& one) {
+                   if (!history_handoff.on_answer(peer, one)) relay(std::move(one));
+                 },
                  [&](NodesGivenUp& one) { list_change.on_given_up(one); },
                  [&](Uncounted&) { membership.note_uncounted(); },
                  [&](DroppingCopies& one) { extra_copies.on_dropping(peer, one); },
@@ -198,7 +207,9 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   const Stroke& last = *held;
   const Origin& origin = last.origin;
   OriginLog& origin_log = log.of(origin);
-  if (!divergence.admits(peer, log, last)) return;
+  if (!forks.admits(peer, log, origin_log, last.seq)) return;
+  forks.check_overlap(log, origin_log, run.strokes);
+  divergence.on_run(peer, log, last);
   if (membership.same_list(peer) && core::epoch_of(origin) == membership.process(peer).epoch)
     list_change.note_peer_strokes();
   if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) clocks.ahead(origin, last.ts);
@@ -207,7 +218,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   const Accepted accepted = logs.accept(log, origin_log, run.strokes, peer, awaited_by);
   if (accepted == Accepted::appended) {
     for (const StrokePtr& stroke : run.strokes) {
-      if (stroke->seq <= origin_log.visible()) fan_out.deliver(log, stroke);
+      if (stroke->seq <= origin_log.visible()) fan_out.deliver(log, origin_log, stroke);
     }
     repairs.on_accepted(run.strokes);
   }
@@ -219,7 +230,11 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   if (origin_log.is_own() && log.own_back_by_ms != 0) delayed.resume();
 }
 
-void Core::Parts::on(NodeIx peer, const Fetch& fetch, ChannelLog& /*log*/) {
+void Core::Parts::on(NodeIx peer, const Fetch& fetch, ChannelLog& log) {
+  // Without a read, so that a busy store does not hold up a removal (core/sync/removal_checks.h).
+  const OriginLog* const origin_log = log.find(fetch.origin);
+  if (fetch.first > (origin_log == nullptr ? 0 : origin_log->appended()))
+    return links.send(peer, LacksStroke{fetch.channel, fetch.origin, fetch.first});
   if (!repairs.on_fetch(peer, fetch)) pull_server.on_fetch(peer, fetch);
 }
 
@@ -243,6 +258,7 @@ void Core::Parts::on(NodeIx peer, const Confirm& confirm, ChannelLog& log) {
   const bool awaited = log.retried_acks != 0;
   for (const auto& [origin, seq] : confirm.heads.seqs()) {
     OriginLog& ours = log.of(origin);
+    forks.admits(peer, log, ours, seq);
     replication.on_confirmed(peer, log, ours, seq);
     if (seq > ours.appended() && (awaited || log.self_home || interest.ours(log.hash)))
       catch_up.note_remote_head(peer, log, origin, seq, awaited ? 0 : core::kOnItsWayMs);
@@ -258,13 +274,14 @@ void Core::Parts::on(NodeIx peer, const Offer& offer, ChannelLog& log) {
     replication.confirm_when_committed(peer, log, ours, seq);
     catch_up.note_remote_head(peer, log, origin, seq, 0);
   }
-  divergence.compare(peer, log, offer);
+  forks.on_offer(peer, log, offer);
 }
 
 void Core::Parts::on(NodeIx peer, const HeadsWanted& /*wanted*/, ChannelLog& log) {
-  for (auto& [origin, origin_log] : log.origins) {
-    if (origin_log.committed() != 0) replication.tell_head(peer, log, origin_log);
-  }
+  // At once, so that it precedes the answer to the peer's next message.
+  Cursor heads = log.committed();
+  const std::size_t bytes = 64 + log.name.size() + heads.size() * 40;
+  if (!heads.empty()) links.send(peer, Heads{{Confirm{log.name, std::move(heads)}}}, bytes);
 }
 
 void Core::Parts::on(NodeIx peer, Pull& message) {
@@ -287,6 +304,7 @@ void Core::Parts::on(NodeIx peer, const PullDone& done, ChannelLog& log) {
   if (log.deleted()) return;
   catch_up.on_pull_done(peer, log, done);
   repairs.on_heads(peer, log.name, done.heads);
+  forks.on_heads(peer, log, done);
   if (log.name != kDeletionsChannel) return;
   deletions.on_heads(peer, done.heads);
   lost_revocations.on_answer(peer, done);
@@ -294,10 +312,6 @@ void Core::Parts::on(NodeIx peer, const PullDone& done, ChannelLog& log) {
 
 void Core::Parts::on(NodeIx peer, const HashWanted& wanted, ChannelLog& /*log*/) {
   hashes.on_question(peer, wanted);
-}
-
-void Core::Parts::on(NodeIx /*peer*/, const Expunged& /*notice*/, ChannelLog& log) {
-  former_readers.on_expunged(log);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 
 #include "core/parts.h"
 #include "inkmesh/core_status.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh {
 
@@ -29,13 +30,13 @@ std::vector<Waiting> Core::waiting() const {
   return parts_->waiting();
 }
 
-std::vector<std::string> Core::Parts::not_ready_reasons() const {
-  std::vector<std::string> reasons;
-  if (publisher.draining()) reasons.emplace_back("draining: the node is about to stop");
-  const std::vector<std::string>& away_for = admission.sent_away_for();
+std::vector<Problem> Core::Parts::not_ready_reasons() const {
+  std::vector<Problem> reasons;
+  if (publisher.draining()) reasons.push_back({ProblemCode::draining, core::Admission::kDraining});
+  const std::vector<Problem>& away_for = admission.sent_away_for();
   reasons.insert(reasons.end(), away_for.begin(), away_for.end());
   const char* const waits = waits_for();
-  if (waits != nullptr) reasons.emplace_back(waits);
+  if (waits != nullptr) reasons.push_back({ProblemCode::starting, waits});
   return reasons;
 }
 
@@ -90,6 +91,7 @@ CoreStatus Core::Parts::status() {
   status.disk_loss = disk_losses.report();
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
+  status.is_over_fill = publisher.store_is_full();
   if (membership.rivals().superseded()) status.superseded_by = membership.rivals().superseded_by();
   const ChannelLog& deletions_log = logs.at(kDeletionsChannel);
   for (const NodeIx node : cluster.contacts()) {
@@ -142,9 +144,12 @@ CoreStatus Core::Parts::status() {
   status.damaged_records = repairs.wanted();
   status.damaged_channels = repairs.report(kChannelsReported);
   status.lost_strokes = lost.report();
+  status.lost_unlisted = lost.unlisted();
+  status.damage_overflows = repairs.overflows();
   status.standins = standins.channels();
   status.pulls = catch_up.pulls();
-  status.forks = divergence.forks();
+  status.forks = forks.seen();
+  status.forked_channels = forks.report();
   status.repairs = repairs.repaired();
   status.recent_bytes = logs.recent_bytes();
   status.deleted_channels = deletions.size();

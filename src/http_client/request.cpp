@@ -22,12 +22,15 @@ struct Arrival {
   bool is_too_large = false;
   bool is_cut = false;
   std::string body = {};
+  std::optional<Certificate> certificate = {};
 };
 
 // libcurl ends the transfer if one of these two returns another number than `count`.
 
 std::size_t count_head(char* /*bytes*/, std::size_t /*one*/, std::size_t count, void* given) {
   Arrival& arrival = *static_cast<Arrival*>(given);
+  // The connection may be closed once the answer is whole.
+  if (!arrival.certificate) arrival.certificate = arrival.transfer.certificate();
   arrival.head_bytes += count;
   return arrival.head_bytes <= kHeadBytesMax ? count : 0;
 }
@@ -137,7 +140,9 @@ Response perform_once(const Site& site, const Request& request) {
     transfer.fail("this is not an HTTP server, or the headers of its answer are larger than 64 KiB");
   if (!arrival.is_cut) transfer.check(code);
   transfer.check_proxy_login();
-  return response_of(transfer, std::move(arrival.body));
+  Response response = response_of(transfer, std::move(arrival.body));
+  response.certificate = arrival.certificate;
+  return response;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,11 +33,19 @@ struct Request {
   const std::atomic<bool>* cancelled = nullptr;
 };
 
+/// The server's own. It has the dates of an issuer that expires earlier, if the chain was verified.
+struct Certificate {
+  std::int64_t begin_s = 0;  ///< since 1970
+  std::int64_t end_s = 0;
+  bool is_for_host = false;
+};
+
 struct Response {
   int status = 0;
   std::map<std::string, std::string> headers;  ///< names are in lower case
   std::string body;
-  std::string redirect;  ///< the whole URL to which the answer redirects; empty: none
+  std::string redirect;                    ///< the whole URL to which the answer redirects; empty: none
+  std::optional<Certificate> certificate;  ///< nothing without TLS
 };
 
 /// Blocks until the answer is whole, and follows no redirect. Several threads may call it at once. The process must ignore SIGPIPE.

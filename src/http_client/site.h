@@ -22,13 +22,15 @@ struct Site {
   bool may_use_proxy = false;
   /// Only these authorities are accepted. Null: those that OpenSSL finds.
   std::shared_ptr<x509_store_st> authorities = {};
+  /// The IP address to dial. Empty: that of `address`, whose name the request has in any case.
+  std::string connect_to = {};
 };
 
 /// A connection or a request has failed. what() has the address and the reason.
 class Failure : public std::runtime_error {
  public:
   /// Dates are compared with this machine's clock.
-  enum class Cause { other, certificate_expired, certificate_not_yet_valid };
+  enum class Cause { other, unknown_name, unreachable, certificate_expired, certificate_not_yet_valid };
 
   explicit Failure(const std::string& text, Cause cause = Cause::other) : std::runtime_error(text), cause_(cause) {}
 

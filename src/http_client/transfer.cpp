@@ -8,7 +8,9 @@
 #include <cstring>
 #include <utility>
 
+#include "access/certificate.h"
 #include "access/openssl.h"
+#include "access/tls.h"
 #include "base/cluster_config.h"
 #include "base/text.h"
 
@@ -122,10 +124,34 @@ Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   set(CURLOPT_SSL_CTX_FUNCTION, &set_up_tls);
   set(CURLOPT_SSL_CTX_DATA, site_.authorities.get());
+  if (!site_.connect_to.empty()) {
+    const std::string rule = "::" + format_address({site_.connect_to, site_.address.port});
+    connect_to_.reset(libcurl().slist_append(nullptr, rule.c_str()));
+    set(CURLOPT_CONNECT_TO, connect_to_.get());
+  }
   if (site_.any_certificate) {
     set(CURLOPT_SSL_VERIFYPEER, 0L);
     set(CURLOPT_SSL_VERIFYHOST, 0L);
   }
+}
+
+std::optional<Certificate> Transfer::certificate() const {
+  const auto* const session = site_.tls ? get<curl_tlssessioninfo*>(CURLINFO_TLS_SSL_PTR) : nullptr;
+  if (session == nullptr || session->internals == nullptr) return std::nullopt;
+  const auto* const tls = static_cast<SSL*>(session->internals);
+  X509* const own = SSL_get0_peer_certificate(tls);
+  // While a proxy answers CONNECT, the session may be that with the proxy.
+  if (own == nullptr || get<long>(CURLINFO_RESPONSE_CODE) == 0) return std::nullopt;
+  access::Validity validity = access::validity_of(own);
+  // Not the chain as it was sent, which may have an expired certificate that no client needs.
+  const auto* const chain = SSL_get_verify_result(tls) == X509_V_OK ? SSL_get0_verified_chain(tls) : nullptr;
+  for (int i = 1; i < sk_X509_num(chain); ++i) {
+    if (const access::Validity issuer = access::validity_of(sk_X509_value(chain, i)); issuer.end_s < validity.end_s)
+      validity = issuer;
+  }
+  // Unless told otherwise, libcurl has compared the names already.
+  return Certificate{validity.begin_s, validity.end_s,
+                     !site_.any_certificate || access::is_for(own, site_.address.host)};
 }
 
 void Transfer::check(CURLcode code) const {
@@ -140,7 +166,15 @@ void Transfer::check(CURLcode code) const {
                                               ? Failure::Cause::certificate_not_yet_valid
                                               : Failure::Cause::other);
   }
-  fail(reason_for(code) + (proxy != nullptr ? std::string(" (") + proxy + " is set: no_proxy can exempt a host)" : ""));
+  fail(reason_for(code) + (proxy != nullptr ? std::string(" (") + proxy + " is set: no_proxy can exempt a host)" : ""),
+       cause_of(code));
+}
+
+Failure::Cause Transfer::cause_of(CURLcode code) const {
+  if (code == CURLE_COULDNT_RESOLVE_HOST || (code == CURLE_OPERATION_TIMEDOUT && dialed_port_ == 0))
+    return Failure::Cause::unknown_name;
+  const bool is_silent = code == CURLE_OPERATION_TIMEDOUT && get<curl_off_t>(CURLINFO_CONNECT_TIME_T) == 0;
+  return code == CURLE_COULDNT_CONNECT || is_silent ? Failure::Cause::unreachable : Failure::Cause::other;
 }
 
 void Transfer::check_proxy_login() const {
@@ -156,8 +190,7 @@ std::string Transfer::failure_of_proxy(CURLcode code) const {
   const auto tunnel = get<long>(CURLINFO_HTTP_CONNECTCODE);
   if (tunnel == kProxyWantsLogin) return kLoginAdvice;
   if (tunnel >= 300) return "it answers CONNECT with HTTP status " + std::to_string(tunnel);
-  const bool is_unreached = code == CURLE_COULDNT_CONNECT ||
-                            (code == CURLE_OPERATION_TIMEDOUT && get<curl_off_t>(CURLINFO_CONNECT_TIME_T) == 0);
+  const bool is_unreached = cause_of(code) == Failure::Cause::unreachable;
   const bool has_dialed_proxy = dialed_port_ != 0 && dialed_port_ != site_.address.port;
   const bool is_of_proxy =
       code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_PROXY || (is_unreached && has_dialed_proxy);
@@ -166,11 +199,13 @@ std::string Transfer::failure_of_proxy(CURLcode code) const {
 
 void Transfer::fail_at_proxy(const char* variable, const std::string& reason) const {
   throw Failure("the proxy " + proxy_address(variable) + ": " + reason + " (" + variable +
-                " is set: no_proxy can exempt " + site_.address.host + ")");
+                    " is set: no_proxy can exempt " + site_.address.host + ")",
+                Failure::Cause::unreachable);
 }
 
 void Transfer::fail(const std::string& reason, Failure::Cause cause) const {
-  throw Failure(format_address(site_.address) + ": " + reason, cause);
+  const Address dialed = site_.connect_to.empty() ? site_.address : Address{site_.connect_to, site_.address.port};
+  throw Failure(format_address(dialed) + ": " + reason, cause);
 }
 
 std::string Transfer::reason_for(CURLcode code) const {

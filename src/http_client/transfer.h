@@ -5,9 +5,11 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "http_client/libcurl.h"
+#include "http_client/request.h"
 #include "http_client/site.h"
 
 namespace inkmesh::http_client {
@@ -37,6 +39,9 @@ class Transfer {
     return value;
   }
 
+  /// Of the site, while the connection lasts. Nothing without TLS, or before the handshake has ended.
+  std::optional<Certificate> certificate() const;
+
   /// Throws Failure unless the code is CURLE_OK. It names the proxy instead of the site if the proxy has failed.
   void check(CURLcode code) const;
   /// Throws Failure if the answer is a proxy's demand for a password.
@@ -45,6 +50,7 @@ class Transfer {
   [[noreturn]] void fail(const std::string& reason, Failure::Cause cause = Failure::Cause::other) const;
 
  private:
+  Failure::Cause cause_of(CURLcode code) const;
   std::string reason_for(CURLcode code) const;
   std::string refusal_of_certificate(long verdict) const;
   std::string failure_of_proxy(CURLcode code) const;
@@ -53,6 +59,7 @@ class Transfer {
   Site site_;
   std::uint16_t dialed_port_ = 0;               ///< of the site or of a proxy; 0: none yet
   std::array<char, CURL_ERROR_SIZE> detail_{};  ///< libcurl's text for the last error
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> connect_to_{nullptr, libcurl().slist_free_all};
   std::unique_ptr<CURL, void (*)(CURL*)> handle_;
 };
 

@@ -56,14 +56,21 @@ void Dialler::dial() {
 
 void Dialler::connect() {
   ++step_;
+  if (endpoints_.empty()) failure_ = LinkFailure::unknown_name;
   if (next_endpoint_ >= endpoints_.size()) return retry();
   connecting_ = std::make_shared<LinkStream>(asio::ip::tcp::socket(parts_.io), parts_.keys.context());
-  connecting_->socket().async_connect(endpoints_[next_endpoint_++],
-                                      guarded([this, step = step_](const asio::error_code& error) {
-                                        if (step != step_) return;
-                                        error ? connect() : secure();
-                                      }));
-  after(kConnectTimeout, [this] { connect(); });
+  connecting_->socket().async_connect(
+      endpoints_[next_endpoint_++], guarded([this, step = step_](const asio::error_code& error) {
+        if (step != step_) return;
+        if (!error) return secure();
+        fail(error == asio::error::connection_refused ? LinkFailure::refused : LinkFailure::no_route);
+      }));
+  after(kConnectTimeout, [this] { fail(LinkFailure::timeout); });
+}
+
+void Dialler::fail(LinkFailure failure) {
+  failure_ = failure;
+  connect();
 }
 
 /// The other end must prove a key of this node.
@@ -74,16 +81,16 @@ void Dialler::secure() {
                                guarded([this, step = step_](const LinkStream::Handshake& handshake) {
                                  if (step != step_) return;
                                  if (handshake.succeeded && parts_.keys.speaks_for(*connecting_, node_)) return greet();
-                                 if (handshake.succeeded || connecting_->has_unknown_key())
-                                   report(KeyRefused::By::self);
+                                 const bool has_wrong_key = handshake.succeeded || connecting_->has_unknown_key();
+                                 if (has_wrong_key) report(KeyRefused::By::self);
                                  asio::error_code ignored;
                                  connecting_->socket().close(ignored);
-                                 connect();
+                                 fail(has_wrong_key ? LinkFailure::wrong_key : LinkFailure::handshake);
                                }));
   after(kHandshakeTimeout, [this] {
     asio::error_code ignored;
     connecting_->socket().close(ignored);
-    connect();
+    fail(LinkFailure::handshake);
   });
 }
 
@@ -126,6 +133,7 @@ void Dialler::received(Connection::Kind kind, std::string_view body) {
   if (first) {
     ++step_;
     epoch_ = hello->epoch;
+    failure_ = LinkFailure::none;
   }
   if (is_probe_) {
     on_answer_(*hello);
@@ -141,7 +149,12 @@ void Dialler::report(KeyRefused::By by) {
 }
 
 void Dialler::lost() {
-  if (connection_->stream().refuses_our_key()) report(KeyRefused::By::peer);
+  if (connection_->stream().refuses_our_key()) {
+    report(KeyRefused::By::peer);
+    failure_ = LinkFailure::key_refused;
+  } else if (epoch_.empty()) {
+    failure_ = LinkFailure::handshake;
+  }
   end_connection();
   retry();
 }

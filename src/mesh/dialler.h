@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/link_failure.h"
 #include "inkmesh/config.h"
 #include "mesh/addresses.h"
 #include "mesh/connection.h"
@@ -71,6 +72,9 @@ class Dialler final : private Connection::Owner {
   const Epoch& epoch() const {
     return epoch_;
   }
+  LinkFailure failure() const {
+    return failure_;
+  }
   bool has_queued() const {
     return connection_ && connection_->queued_messages() > 0;
   }
@@ -91,6 +95,8 @@ class Dialler final : private Connection::Owner {
  private:
   void dial();
   void connect();
+  /// Tries the next address.
+  void fail(LinkFailure failure);
   void secure();
   void greet();
   void retry();
@@ -124,6 +130,7 @@ class Dialler final : private Connection::Owner {
   std::shared_ptr<Connection> connection_;
   Epoch epoch_;
   bool is_accepted_ = false;
+  LinkFailure failure_ = LinkFailure::none;
   asio::steady_timer timer_;  ///< of the present state
   std::chrono::milliseconds pause_;
   std::minstd_rand random_{std::random_device{}()};

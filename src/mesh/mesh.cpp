@@ -283,7 +283,8 @@ MeshStats Mesh::stats() const {
   for (const auto& [id, peer] : impl_->peers) {
     stats.malformed += peer.link->malformed();
     stats.peers.push_back({id, peer.link->bytes_sent(), impl_->received.at(id), peer.link->send_failed(),
-                           !peer.link->epoch().empty(), peer.link->rtt_us(), impl_->gossip.hears(id)});
+                           !peer.link->epoch().empty(), peer.link->rtt_us(), impl_->gossip.hears(id),
+                           peer.link->failure()});
   }
   return stats;
 }

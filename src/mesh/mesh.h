@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "access/node_key.h"
+#include "base/link_failure.h"
 #include "inkmesh/config.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
@@ -26,6 +27,7 @@ struct MeshStats {
     bool is_linked = false;         ///< the process at its mesh address has answered
     std::uint64_t rtt_us = 0;       ///< smoothed round trip of our link to it, as TCP measures it; 0: unknown
     bool is_heard = true;           ///< false: the peer has a link, and none of its gossip has come for 10 s
+    LinkFailure failure = LinkFailure::none;
   };
   std::vector<Peer> peers;
   std::uint64_t gossip_bytes_sent = 0;

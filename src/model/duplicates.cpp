@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <tuple>
 #include <utility>
 
 #include "model/gaps.h"
@@ -29,7 +30,9 @@ Duplicates::Removal Duplicates::Pair::needed() const {
 }
 
 bool Duplicates::apply(const RangeSet& removes) {
-  RangeSet::Entries orphans;
+  open_.add(removes);
+  unproven_ = unproven_.without(removes);
+  RangeSet::Entries orphans = unproven_.entries();
   std::size_t watched = 0;
   for (Pair& pair : std::exchange(pairs_, {})) {
     pair.stroke.apply(removes);
@@ -53,16 +56,47 @@ RangeSet Duplicates::next_removal() const {
     removes.add(orphan.origin, orphan.seqs);
     if (needed != Removal::plain)
       removes.add(marked_name(orphan.origin, needed == Removal::expunged ? kExpunged : kOutdated), orphan.seqs);
-    if (++count == kOrphansPerRemoval) break;
+    if (++count == kOrphansPerRemoval) return removes;
+  }
+  for (const auto& [name, ranges] : unproven_.entries()) {
+    for (const NumberRange& range : ranges) {
+      removes.add(name, range);
+      if (++count == kOrphansPerRemoval) return removes;
+    }
   }
   return removes;
 }
 
+template <typename Test>
+bool Duplicates::has_copy(std::string_view origin, Seq seq, const Test& test) const {
+  const auto key_of = [](const Pair& pair) {
+    return std::pair<std::string_view, Seq>(pair.stroke.origin, pair.stroke.seqs.first);
+  };
+  const std::pair<std::string_view, Seq> key(origin, seq);
+  auto pair = std::partition_point(pairs_.begin(), pairs_.end(), [&](const Pair& one) { return key_of(one) < key; });
+  for (; pair != pairs_.end() && key_of(*pair) == key; ++pair) {
+    if (test(pair->other)) return true;
+  }
+  return false;
+}
+
+bool Duplicates::has_earlier_copy(const PaintingPlace& place) const {
+  return has_copy(place.origin, place.seq, [&place](const Copy& other) {
+    return PaintingPlace{other.ts, other.origin, other.seqs.first} < place;
+  });
+}
+
+bool Duplicates::has_copy_in(const Stroke& stroke, const Cursor& cursor) const {
+  return has_copy(stroke.origin, stroke.seq,
+                  [&cursor](const Copy& other) { return cursor.at(other.origin) >= other.seqs.first; });
+}
+
 void DuplicateFinder::add(const Stroke& entry) {
-  if (entry.removes != nullptr) add_removes(*entry.removes);
+  if (const auto removes = credible_removes(entry)) add_removes(*removes);
+  unproven_.add(entry);
   const NumberRange seqs{first_seq(entry), entry.seq};
   if (has_op(entry) && !entry.data.empty())
-    clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, false});
+    clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, entry.ts, false});
   if (entry.gap == nullptr || is_lost(entry)) return;
   removed_.add(entry.origin, seqs);
   gaps_.push_back({entry.origin, seqs, entry.gap->ops.to_bytes()});
@@ -74,7 +108,7 @@ void DuplicateFinder::add_ops(const PackedGap& gap) {
     const auto known = clients_.find(client);
     if (known == clients_.end()) continue;
     for (const NumberRange& ops : ranges)
-      known->second[gap.origin].push_back({ops, gap.seqs, true});
+      known->second[gap.origin].push_back({ops, gap.seqs, 0, true});
   }
 }
 
@@ -87,11 +121,12 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
     Op op = 0;
     const Origin* origin = nullptr;
     Seq seq = 0;
+    TimeUs ts = 0;
   };
   std::vector<Place> strokes;
   for (const auto& [origin, entries] : of_client) {
     for (const Entry& entry : entries) {
-      if (!entry.is_gap) strokes.push_back({entry.ops.first, &origin, entry.seqs.first});
+      if (!entry.is_gap) strokes.push_back({entry.ops.first, &origin, entry.seqs.first, entry.ts});
     }
   }
   const auto by_op = [](const Place& a, const Place& b) { return a.op < b.op; };
@@ -106,7 +141,8 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
       for (; stroke != strokes.end() && stroke->op <= other.ops.last; ++stroke) {
         // A stroke of the history is more exact than its gap.
         if (stroke->origin == &origin || (other.is_gap && has_stroke(origin, stroke->op))) continue;
-        found.pairs_.push_back({{*stroke->origin, {stroke->seq, stroke->seq}}, {origin, other.seqs}});
+        found.pairs_.push_back(
+            {{*stroke->origin, {stroke->seq, stroke->seq}, stroke->ts}, {origin, other.seqs, other.ts}});
       }
     }
   }
@@ -119,7 +155,13 @@ Duplicates DuplicateFinder::finish() {
   for (const auto& [client, by_origin] : clients_) {
     if (by_origin.size() > 1) add_pairs(by_origin, found);
   }
+  UnprovenFinder::Found unproven = unproven_.finish(removed_);
+  found.unproven_ = std::move(unproven.removes);
   found.apply(removed_);
+  std::stable_sort(found.pairs_.begin(), found.pairs_.end(), [](const auto& a, const auto& b) {
+    return std::tie(a.stroke.origin, a.stroke.seqs.first) < std::tie(b.stroke.origin, b.stroke.seqs.first);
+  });
+  found.open_ = std::move(unproven.open);
   return found;
 }
 

@@ -9,15 +9,22 @@
 //   with ~outdated                without a mark. The other copy may have been the orphan, and the history must keep one of the two
 //
 // A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them.
+//
+// A stroke that a removal lists only as unproven is an orphan too (unproven_removals.h).
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
+#include "inkmesh/cursor.h"
+#include "inkmesh/painting_place.h"
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh::core {
 
@@ -28,14 +35,23 @@ class Duplicates {
   bool apply(const RangeSet& removes);
 
   bool empty() const {
-    return pairs_.empty();
+    return pairs_.empty() && unproven_.empty();
   }
-  /// The duplicates that need a removal, by origin.
+  /// The strokes that need a removal, by origin.
   const RangeSet& orphans() const {
     return orphans_;
   }
+  /// A stroke that arrives in these is an orphan, which the next search finds.
+  const OpenRanges& open() const {
+    return open_;
+  }
   /// The `removes` for as many orphans as fit into one stroke.
   RangeSet next_removal() const;
+
+  /// True if the stroke there has a copy that is painted in its place.
+  bool has_earlier_copy(const PaintingPlace& place) const;
+  /// True if a reader with that cursor has passed another copy of the stroke.
+  bool has_copy_in(const Stroke& stroke, const Cursor& cursor) const;
 
  private:
   friend class DuplicateFinder;
@@ -45,6 +61,7 @@ class Duplicates {
   struct Copy {
     Origin origin;
     NumberRange seqs;  ///< of the stroke, or of the gap that has replaced it
+    TimeUs ts = 0;
     Removal removal = Removal::none;
 
     void apply(const RangeSet& removes);
@@ -57,16 +74,26 @@ class Duplicates {
     Removal needed() const;
   };
 
-  std::vector<Pair> pairs_;
+  /// True if `test` holds for another copy of that stroke.
+  template <typename Test>
+  bool has_copy(std::string_view origin, Seq seq, const Test& test) const;
+
+  std::vector<Pair> pairs_;  ///< by the origin and number of Pair::stroke
+  RangeSet unproven_;        ///< the `removes` that unproven removals still need
+  OpenRanges open_;
   RangeSet orphans_;
 };
 
-/// Finds the duplicates among all entries of a channel. It takes 40 bytes for each stroke, and 250 for each client with strokes.
+/// Finds the duplicates among all entries of a channel. It takes 64 bytes for each stroke, and 250 for each client with strokes.
 class DuplicateFinder {
  public:
   /// A stroke or gap of the log, or a stroke of the history, in any order.
   void add(const Stroke& entry);
   void add_removes(const RangeSet& removes);
+  /// All `removes` so far, and the numbers of all gaps.
+  const RangeSet& removed() const {
+    return removed_;
+  }
   /// To be called once.
   Duplicates finish();
 
@@ -74,6 +101,7 @@ class DuplicateFinder {
   struct Entry {
     NumberRange ops;
     NumberRange seqs;
+    TimeUs ts = 0;
     bool is_gap = false;
   };
   using ByOrigin = std::map<Origin, std::vector<Entry>>;
@@ -90,7 +118,8 @@ class DuplicateFinder {
 
   std::map<ClientName, ByOrigin> clients_;
   std::vector<PackedGap> gaps_;
-  RangeSet removed_;  ///< all `removes`, and the numbers of all gaps
+  UnprovenFinder unproven_;
+  RangeSet removed_;
 };
 
 }  // namespace inkmesh::core

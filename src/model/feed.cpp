@@ -86,6 +86,13 @@ bool is_kind_of(const NamesWanted& wanted, std::string_view channel) {
   return is_listed(channel) && is_document(channel) == wanted.of_documents;
 }
 
+void keep_largest(std::vector<DrawingEntry>& entries, std::size_t count) {
+  std::sort(entries.begin(), entries.end(), [](const DrawingEntry& a, const DrawingEntry& b) {
+    return a.bytes != b.bytes ? a.bytes > b.bytes : a.channel < b.channel;
+  });
+  entries.resize(std::min(entries.size(), count));
+}
+
 ConnectionEntry connection_entry(const ClientName& client, std::string_view user, std::vector<Channel> open) {
   const std::size_t count = open.size();
   std::sort(open.begin(), open.end());
@@ -106,6 +113,10 @@ std::size_t bytes_max_of(const Question& question) {
         bytes += stroke_bytes(*stroke);
     }
   }
+  if (const auto* const history = std::get_if<HistoryGiven>(&question)) {
+    for (const AgedStroke& aged : history->strokes)
+      bytes += stroke_bytes(*aged.stroke);
+  }
   return bytes;
 }
 
@@ -124,6 +135,8 @@ std::size_t bytes_max_of(const Findings& findings) {
     }
     return bytes + page->entries.size();
   }
+  if (const auto* const receipt = std::get_if<HistoryReceipt>(&findings))
+    return receipt->homes.size() * (kNodeIdBytesMax + 1);
   constexpr std::size_t numbers_bytes = 32;
   if (const auto* const receipts = std::get_if<Receipts>(&findings)) {
     for (const LogReceipt& receipt : receipts->logs)
@@ -134,6 +147,7 @@ std::size_t bytes_max_of(const Findings& findings) {
   constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;
   if (const auto* const changes = std::get_if<ChangePage>(&findings)) return changes->entries.size() * entry_bytes;
   if (const auto* const names = std::get_if<NamePage>(&findings)) return names->entries.size() * entry_bytes;
+  if (const auto* const sizes = std::get_if<SizePage>(&findings)) return sizes->names.entries.size() * entry_bytes;
   return std::get<ConnectionPage>(findings).entries.size() * connection_bytes;
 }
 

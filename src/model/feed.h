@@ -70,6 +70,9 @@ std::string channel_prefix_of(const NamesWanted& wanted);
 /// True if the question is for channels of this kind.
 bool is_kind_of(const NamesWanted& wanted, std::string_view channel);
 
+/// Orders entries by their sizes, the largest first, and keeps so many.
+void keep_largest(std::vector<DrawingEntry>& entries, std::size_t count);
+
 /// Counts a connection that matches. True: the page has room for its entry.
 inline bool count_connection(ConnectionPage& page) {
   return ++page.total <= kConnectionsListedMax;

@@ -96,6 +96,10 @@ bool is_lost(const Stroke& stroke) {
          stroke.removes == nullptr;
 }
 
+bool is_gap_of(const Stroke& entry, const Stroke& stroke) {
+  return entry.gap != nullptr && (!has_op(stroke) || is_lost(entry) || entry.gap->ops.has(stroke.client, stroke.op));
+}
+
 StrokePtr part_of_gap(const Stroke& whole, Seq first, Seq last, std::shared_ptr<const RangeSet> removes) {
   auto gap = std::make_shared<Stroke>();
   gap->channel = whole.channel;

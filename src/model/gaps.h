@@ -26,6 +26,10 @@ StrokePtr lost_gap(const Channel& channel, const Origin& origin, Seq seq, TimeUs
 /// True for the result of lost_gap(). Every other gap has removals or ops.
 bool is_lost(const Stroke& stroke);
 
+/// True if `entry`, which a log has under the stroke's number, is a gap that has replaced this very stroke. After a fork it may have
+/// replaced another one.
+bool is_gap_of(const Stroke& entry, const Stroke& stroke);
+
 /// The same strokes without those that `removed` names and without those that have no data: consecutive ones become one gap,
 /// which keeps their `removes` and their ops. Gaps that touch are joined while they are small. What does not change is the
 /// same object in the result. Gaps of lost strokes do not change: such a stroke may return from a backup.

@@ -70,6 +70,10 @@ bool is_document(std::string_view channel) {
          channel.find_first_not_of(kDocumentDigit, slash + 1) == std::string_view::npos;
 }
 
+bool is_file(std::string_view channel) {
+  return drawing_of(channel).size() != channel.size() && !is_document(channel);
+}
+
 std::string_view drawing_of(std::string_view channel) {
   return channel.substr(0, channel.find('/'));
 }

@@ -13,17 +13,22 @@ namespace {
 constexpr Seq kFirstPageNumbersMax = 128;
 constexpr Seq kPageNumbersMax = 1024;
 
-std::string shape_of(const Stroke& stroke) {
-  if (stroke.data.empty()) return {};
-  if (stroke.removes != nullptr) {
-    for (const auto& [name, ranges] : stroke.removes->entries()) {
-      if (is_replacement_mark(name)) return name;
-    }
-  }
-  return implicit_shape(stroke.client, stroke.op);
-}
-
 }  // namespace
+
+std::size_t count_painted(const Strokes& entries, TimeUs since) {
+  RangeSet::Entries named;
+  for (const StrokePtr& entry : entries) {
+    if (entry->removes == nullptr) continue;
+    named.insert(named.end(), entry->removes->entries().begin(), entry->removes->entries().end());
+  }
+  const RangeSet removed(std::move(named));
+  std::set<std::string> shapes;
+  for (const StrokePtr& entry : entries) {
+    if (!entry->data.empty() && entry->ts >= since && !removed.has(entry->origin, entry->seq))
+      shapes.insert(shape_of(*entry));
+  }
+  return shapes.size();
+}
 
 NewestStrokes::NewestStrokes(const std::vector<Head>& heads, std::size_t count, TimeUs clock_error_us)
     : count_(count), clock_error_us_(clock_error_us) {
@@ -48,10 +53,18 @@ NewestStrokes::NewestStrokes(const std::vector<Head>& heads, std::size_t count, 
 
 NewestStrokes::Start NewestStrokes::start() const {
   Cursor::Map seqs;
+  Cursor::Map heads;
   for (const Log& log : logs_) {
     if (log.start != 0) seqs.emplace_back(log.head.origin, log.start);
+    heads.emplace_back(log.head.origin, log.head.seq);
   }
-  return {Cursor(std::move(seqs)), start_ts_};
+  const bool has_enough = shapes_.size() >= count_;
+  PaintingPlace before;
+  if (has_enough && !seqs.empty())
+    before = oldest_ ? PaintingPlace{oldest_->ts, logs_[oldest_->log].head.origin, oldest_->seq}
+                     : PaintingPlace{newest_ts_ + 1};
+  const std::optional<TimeUs> ts = oldest_ ? std::optional(oldest_->ts) : std::nullopt;
+  return {Cursor(std::move(seqs)), ts, Cursor(std::move(heads)), has_enough, std::move(before)};
 }
 
 std::optional<std::size_t> NewestStrokes::find(std::string_view origin) const {
@@ -129,7 +142,7 @@ void NewestStrokes::pass(const Place& place) {
 void NewestStrokes::start_at(const Place& place) {
   for (const auto& [log, start] : std::exchange(passed_, {}))
     logs_[log].start = start;
-  start_ts_ = std::min(start_ts_.value_or(place.ts), place.ts);
+  oldest_ = std::min(oldest_.value_or(place), place);
 }
 
 // ---- removals -------------------------------------------------------------------------------------------------------
@@ -148,7 +161,7 @@ void NewestStrokes::pass_removals() {
 
 /// True if the removal names a stroke after the start. A recent one may also name a stroke that is still on its way to this node.
 bool NewestStrokes::is_needed(const Place& place, const RangeSet& removes) const {
-  const bool is_recent = place.ts + clock_error_us_ >= start_ts_.value_or(newest_ts_);
+  const bool is_recent = place.ts + clock_error_us_ >= (oldest_ ? oldest_->ts : newest_ts_);
   for (const auto& [name, ranges] : removes.entries()) {
     if (is_replacement_mark(name) || !forgotten_epoch(name).empty()) continue;
     const std::optional<std::size_t> log = find(name);

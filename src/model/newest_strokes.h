@@ -30,6 +30,7 @@
 #include <vector>
 
 #include "inkmesh/cursor.h"
+#include "inkmesh/painting_place.h"
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
 
@@ -54,6 +55,9 @@ class NewestStrokes {
   struct Start {
     Cursor cursor;
     std::optional<TimeUs> ts = {};  ///< of the oldest entry after the cursor. Nothing: there is none
+    Cursor heads = {};              ///< where the count began
+    bool has_enough = false;        ///< false: the drawing has fewer than N strokes
+    PaintingPlace before = {};      ///< the strokes that the reader does not get lie before this place
   };
 
   /// `heads`: ascending by origin. `clock_error_us`: how much older than its stroke a removal can be.
@@ -135,12 +139,15 @@ class NewestStrokes {
   std::map<std::size_t, Seq> passed_;  ///< by log: where its start will be if the start moves back again
   std::set<std::string> shapes_;       ///< that the reader paints
   TimeUs newest_ts_ = 0;               ///< of the heads
-  std::optional<TimeUs> start_ts_;     ///< see Start
+  std::optional<Place> oldest_;        ///< of the entries after the start
   std::optional<Place> needed_;        ///< a removal that the walk must pass although it has enough strokes
 
   std::optional<Wanted> wanted_;
   std::size_t wanted_log_ = 0;
   std::vector<Entry> page_;  ///< the part of it that has come
 };
+
+/// The number of strokes from the time `since` on that a reader of these entries paints.
+std::size_t count_painted(const Strokes& entries, TimeUs since);
 
 }  // namespace inkmesh::core

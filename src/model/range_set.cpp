@@ -114,9 +114,10 @@ RangeSet RangeSet::without(const RangeSet& other) const {
 }
 
 bool RangeSet::has(std::string_view name, std::uint64_t number) const {
-  const auto entry = place_of(entries_, name);
-  if (entry == entries_.end() || entry->first != name) return false;
-  const Ranges& ranges = entry->second;
+  return has(of(name), number);
+}
+
+bool RangeSet::has(const Ranges& ranges, std::uint64_t number) {
   const auto range = std::lower_bound(ranges.begin(), ranges.end(), number,
                                       [](const NumberRange& each, std::uint64_t key) { return each.last < key; });
   return range != ranges.end() && range->first <= number;

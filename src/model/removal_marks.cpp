@@ -54,6 +54,20 @@ std::string implicit_shape(std::string_view client, Op op) {
   return std::to_string(op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
 }
 
+const std::string* replacement_mark_of(const Stroke& entry) {
+  if (entry.data.empty() || entry.removes == nullptr) return nullptr;
+  for (const auto& [name, ranges] : entry.removes->entries()) {
+    if (is_replacement_mark(name)) return &name;
+  }
+  return nullptr;
+}
+
+std::string shape_of(const Stroke& entry) {
+  if (entry.data.empty()) return {};
+  const std::string* const mark = replacement_mark_of(entry);
+  return mark != nullptr ? *mark : implicit_shape(entry.client, entry.op);
+}
+
 std::string marked_name(std::string_view origin, std::string_view mark) {
   return std::string(epoch_of(origin)).append(mark);
 }

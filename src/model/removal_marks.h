@@ -12,6 +12,7 @@
 
 #include "inkmesh/cursor.h"
 #include "inkmesh/range_set.h"
+#include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::core {
@@ -27,6 +28,10 @@ std::string_view forgotten_epoch(std::string_view name);
 /// The `NAME~replaced` by which later versions of a shape refer to a first version that has none. Equals shapeOf() in
 /// web/client/drawing.js.
 std::string implicit_shape(std::string_view client, Op op);
+/// The `NAME~replaced` of a stroke that is a later version of a shape. Null for all other entries.
+const std::string* replacement_mark_of(const Stroke& entry);
+/// That name, or else the implicit one. Empty for an entry without data.
+std::string shape_of(const Stroke& entry);
 
 /// The name under which `removes` lists the origin's strokes with that mark.
 std::string marked_name(std::string_view origin, std::string_view mark);

@@ -4,6 +4,7 @@
 #include "inkmesh/stroke.h"
 #include "model/gaps.h"
 #include "model/keyed_hash.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh {
 namespace {
@@ -23,6 +24,7 @@ std::uint64_t channel_hash(std::string_view channel) {
 }
 
 std::uint64_t data_hash(std::string_view data, const RangeSet* removes) {
+  if (const auto original = removes == nullptr ? std::nullopt : core::original_hash(*removes)) return *original;
   const std::uint64_t of_data = hash(data, 1);
   return removes == nullptr ? of_data : hash(removes->to_bytes(), of_data);
 }

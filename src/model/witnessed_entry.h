@@ -1,7 +1,9 @@
-// The meta entry of core/log/witnessed_time.h, as far as the restore of a backup must know it.
+// The meta entry of core/log/witnessed_time.h, as far as `inkmesh restore` and `inkmesh retire` must know it.
 #pragma once
 
+#include <charconv>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "inkmesh/effect.h"
@@ -14,6 +16,13 @@ inline constexpr const char* kWitnessedEntry = "witnessed";
 inline MetaEntry witnessed_since_1970(std::uint64_t minutes) {
   const std::string now = std::to_string(minutes);
   return {kWitnessedEntry, now + " late 0 " + now + ' ' + now};
+}
+
+/// WitnessedTime::minutes() when the entry was stored. Nothing: the store has no such entry, as a backup does not.
+inline std::optional<std::uint64_t> witnessed_minutes_in(const std::string& entry) {
+  std::uint64_t minutes = 0;
+  if (std::from_chars(entry.data(), entry.data() + entry.size(), minutes).ec != std::errc()) return std::nullopt;
+  return minutes + 1;
 }
 
 }  // namespace inkmesh::core

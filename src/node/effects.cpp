@@ -32,6 +32,27 @@ bool is_http_answer(const SendError& error) {
   return is_http(error.conn) || (is_stream(error.conn) && error.id);
 }
 
+template <typename Any>
+auto first_recipient(const Any& any, int /*preferred*/) -> decltype(ConnId{any.conn}) {
+  return any.conn;
+}
+template <typename Any>
+auto first_recipient(const Any& any, int /*preferred*/) -> decltype(ConnId{any.to->front()}) {
+  return any.to->empty() ? 0 : any.to->front();
+}
+template <typename Any>
+ConnId first_recipient(const Any& /*any*/, long /*otherwise*/) {
+  return 0;
+}
+
+/// Most effects are for WebSockets, the store or the mesh, and cost services nothing.
+template <typename Any>
+bool may_concern_services(const Any& any) {
+  const ConnId conn = first_recipient(any, 0);
+  return is_http(conn) || kind_of(conn) == ConnKind::document || std::is_same_v<Any, RelayFromPeer> ||
+         std::is_same_v<Any, LogsMerged> || std::is_same_v<Any, MetaEntry>;
+}
+
 class EffectVisitor {
  public:
   EffectVisitor(EffectSink& sink, std::size_t effects, EffectBuffers& buffers)
@@ -57,15 +78,28 @@ class EffectVisitor {
     if (has_kind(deliver.to, ConnKind::text)) add_stroke_frames(deliver);
     if (deliver.cursor != nullptr) add_stroke_events(deliver);
   }
+  void operator()(DeliverPlain& deliver) {
+    for (const auto& [entry, is_painted, tells_removal, id] : deliver.events) {
+      if (tells_removal) {
+        add_event(deliver.to, true, ConnKind::plain, EventKind::strokes, is_painted ? nullptr : &id,
+                  [&removal = *entry](std::string& out) { wire::append_removed(out, removal); });
+      }
+      if (!is_painted) continue;
+      add_message(deliver.to, true, ConnKind::plain, EventKind::strokes);
+      wire::append_plain_event(*buffer_, entry->data, id);
+    }
+    frames_.back().credit_bytes += deliver.credit_bytes;
+  }
   void operator()(DeliverSignals& deliver) {
-    for (const ConnKind kind : {ConnKind::text, ConnKind::stream}) {
+    for (const ConnKind kind : {ConnKind::text, ConnKind::stream, ConnKind::plain}) {
       if (!has_kind(deliver.to, kind)) continue;
       // The credit is that of all signals. It goes with the first one, so that the others share its buffer.
       std::size_t credit_bytes = deliver.credit_bytes;
       for (const Signal& signal : deliver.signals) {
         const auto append = [&](std::string& out) { wire::append(out, deliver.channel, signal); };
-        Outgoing& added = kind == ConnKind::text ? add_frame(deliver.to, true, append)
-                                                 : add_event(deliver.to, true, EventKind::signal, nullptr, append);
+        Outgoing& added = kind == ConnKind::text
+                              ? add_frame(deliver.to, true, append)
+                              : add_event(deliver.to, true, kind, EventKind::signal, nullptr, append);
         added.credit_bytes += std::exchange(credit_bytes, 0);
       }
     }
@@ -87,12 +121,9 @@ class EffectVisitor {
   void operator()(TokensRevoked& revoked) {
     sink_.revoke_tokens(revoked.revocation);
   }
-  void operator()(RelayFromPeer& relayed) {
-    sink_.take_relayed(std::move(relayed));
-  }
-  void operator()(LogsMerged& merged) {
-    sink_.take_receipts(std::move(merged));
-  }
+  // Only services ask for these two. A peer whose question no service takes stops waiting by itself.
+  void operator()(RelayFromPeer& /*relayed*/) {}
+  void operator()(LogsMerged& /*merged*/) {}
   void operator()(LogLine& line) {
     sink_.write_log(line);
   }
@@ -137,10 +168,11 @@ class EffectVisitor {
     const Strokes& strokes = deliver.strokes;
     Cursor cursor = *deliver.cursor;
     for (std::size_t next = 0; next < strokes.size();) {
-      Outgoing& events = add_event(deliver.to, true, EventKind::strokes, &cursor, [&](std::string& out) {
-        for (const std::size_t end = wire::append_strokes(out, strokes, next); next < end; ++next)
-          cursor.raise(strokes[next]->origin, strokes[next]->seq);
-      });
+      Outgoing& events =
+          add_event(deliver.to, true, ConnKind::stream, EventKind::strokes, &cursor, [&](std::string& out) {
+            for (const std::size_t end = wire::append_strokes(out, strokes, next); next < end; ++next)
+              cursor.raise(strokes[next]->origin, strokes[next]->seq);
+          });
       if (next == strokes.size()) events.credit_bytes += deliver.credit_bytes + deliver.id_bytes;
     }
   }
@@ -154,7 +186,7 @@ class EffectVisitor {
   /// `event` and `id` count if the connection is a stream.
   template <typename AppendText>
   Outgoing& add_answer(ConnId conn, EventKind event, const Cursor* id, AppendText&& append_text) {
-    return is_stream(conn) ? add_event(only(conn), false, event, id, append_text)
+    return is_stream(conn) ? add_event(only(conn), false, kind_of(conn), event, id, append_text)
                            : add_frame(only(conn), false, append_text);
   }
 
@@ -168,12 +200,12 @@ class EffectVisitor {
 
   /// The same for streams. `id` is read after the text is appended; null: the event has none.
   template <typename AppendText>
-  Outgoing& add_event(const Recipients& to, bool with_credit, EventKind event, const Cursor* id,
+  Outgoing& add_event(const Recipients& to, bool with_credit, ConnKind kind, EventKind event, const Cursor* id,
                       AppendText&& append_text) {
-    Outgoing& events = add_message(to, with_credit, ConnKind::stream, event);
+    Outgoing& events = add_message(to, with_credit, kind, event);
     const std::size_t begin = wire::begin_event(*buffer_);
     append_text(*buffer_);
-    wire::end_event(*buffer_, begin, id);
+    wire::end_event(*buffer_, begin, id, kind);
     return events;
   }
 
@@ -181,9 +213,11 @@ class EffectVisitor {
   /// not those with credit and those without.
   Outgoing& add_message(const Recipients& to, bool with_credit, ConnKind kind, EventKind event) {
     const Outgoing* const last = frames_.empty() ? nullptr : &frames_.back();
+    // These all have credit, which only the last one of a delivery carries.
+    const bool is_plain_stroke = kind == ConnKind::plain && event == EventKind::strokes;
     const bool fits = last != nullptr && last->frames == buffer_ && last->to == to && last->kind == kind &&
                       last->event == event && buffer_->size() < kSharedBufferBytes &&
-                      (last->credit_bytes > 0) == with_credit;
+                      (is_plain_stroke || (last->credit_bytes > 0) == with_credit);
     if (!fits) {
       if (frames_.empty()) frames_.reserve(effects_);
       buffer_ = buffers_.bytes.take();
@@ -212,14 +246,18 @@ class EffectVisitor {
 
 }  // namespace
 
+ConnId recipient_of(const Effect& effect) {
+  return std::visit([](const auto& any) { return first_recipient(any, 0); }, effect);
+}
+
 void apply_effects(Effects& effects, EffectBuffers& buffers, EffectSink& sink) {
   EffectVisitor visitor(sink, effects.size(), buffers);
   for (Effect& effect : effects) {
-    if (auto news = take_document_news(effect)) {
-      sink.tell_documents(std::move(*news));
-    } else {
-      std::visit(visitor, effect);
-    }
+    std::visit(
+        [&](auto& any) {
+          if (!may_concern_services(any) || !sink.offer(effect)) visitor(any);
+        },
+        effect);
   }
   visitor.finish();
   effects.clear();

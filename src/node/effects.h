@@ -6,9 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include "documents/documents.h"
 #include "inkmesh/effect.h"
-#include "node/http/http_routes.h"
+#include "node/http/answers.h"
 #include "node/recycler.h"
 #include "server/server.h"
 
@@ -22,17 +21,16 @@ class EffectSink {
  public:
   virtual ~EffectSink() = default;
 
+  /// For the effects that Service::take_effect() lists, before any other call. True: a service has taken it.
+  virtual bool offer(Effect& effect) = 0;
   virtual void send_to_clients(std::vector<server::Outgoing>&& frames) = 0;
   virtual void answer_http(HttpAnswer&& answer) = 0;
-  virtual void tell_documents(DocumentNews&& news) = 0;
   /// Closes the connection once it has sent all earlier frames.
   virtual void close_client(ConnId conn, const std::string& reason) = 0;
   virtual void take_clients(const TakeClients& take) = 0;
   virtual void revoke_tokens(const Revocation& revocation) = 0;
   virtual void submit(StoreRequest&& request) = 0;
   virtual void submit(MeshRequest&& request) = 0;
-  virtual void take_relayed(RelayFromPeer&& relayed) = 0;
-  virtual void take_receipts(LogsMerged&& merged) = 0;
   virtual void write_log(const LogLine& line) = 0;
   /// Ends the process. Returns only in tests.
   virtual void halt(const Halt& halt) = 0;
@@ -44,6 +42,9 @@ struct EffectBuffers {
   Recycler<std::string> bytes;
   Recycler<std::vector<ConnId>> recipients;
 };
+
+/// The connection that an effect is for, or the first of several. 0: it is for none.
+ConnId recipient_of(const Effect& effect);
 
 /// Applies a turn's effects in order and empties the list. Frames for clients also keep their order, but are sent
 /// together at the end.

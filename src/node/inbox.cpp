@@ -31,9 +31,8 @@ server::ServerSink Inbox::sink(Woken woken) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();
     return try_put(request.take(), bytes, woken);
   };
-  sink.document = [this, woken](server::Allowed<DocumentRequest>&& request) {
-    const std::size_t bytes = sizeof(Mail) + request.bytes();
-    return try_put(request.take(), bytes, woken);
+  sink.service = [this, woken](server::ServiceRequest&& request, std::size_t bytes) {
+    return try_put(std::move(request), sizeof(Mail) + bytes, woken);
   };
   sink.http = [this, woken](server::HttpRequest&& request) {
     const std::size_t bytes = sizeof(Mail) + request.target.size() + request.last_event_id.size() + request.body.size();

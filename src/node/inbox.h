@@ -9,13 +9,11 @@
 #include <vector>
 
 #include "access/node_key.h"
-#include "documents/document_output.h"
 #include "inkmesh/config.h"
 #include "inkmesh/event.h"
 #include "node/mailbox.h"
 #include "node/status/snapshot.h"
 #include "server/server.h"
-#include "surveys/surveys.h"
 
 namespace inkmesh::node {
 
@@ -30,8 +28,8 @@ struct NewSettings {
   std::shared_ptr<const access::NodeKey> key;  ///< null: it stays, or links are not encrypted
 };
 
-using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, DocumentRequest, DocumentResult,
-                          surveys::LookupDone, NewSettings, ReloadState, StopLoop>;
+using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::ServiceRequest, NewSettings,
+                          ReloadState, StopLoop>;
 
 class Inbox {
  public:

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -13,17 +13,13 @@
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
-#include "base/random_seed.h"
+#include "base/invariant.h"
 #include "base/timer_scale.h"
-#include "node/http/http_routes.h"
-#include "node/http/listing_routes.h"
 #include "node/node.h"
 #include "node/process/logging.h"
 #include "node/process/memory.h"
-#include "node/status/metrics.h"
-#include "node/status/status_json.h"
+#include "node/reports.h"
 #include "node/status/warnings.h"
-#include "server/http.h"
 
 namespace inkmesh::node {
 namespace {
@@ -39,9 +35,9 @@ constexpr std::uint64_t kEventsUsMax = 3'000;    ///< events of peers; and again
 constexpr std::uint64_t kLongHandlerUs = 300;
 /// How long a stopping node waits for unfinished commits and acknowledgements.
 constexpr MonotonicMs kStopWaitMs = 500;
-/// How long it first goes on storing Yjs edits that wait, whose clients may be gone.
-constexpr MonotonicMs kStoreEditsMs = 10'000;
-constexpr std::int64_t kStopCheckMs = 5;
+constexpr MonotonicMs kStopCheckMs = 5;
+/// How soon the loop notices that the store has caught up. Throttled clients wait for that.
+constexpr MonotonicMs kBacklogCheckMs = 2;
 /// Under load, turns start at least so far apart (see Pace). Events that arrive in between share a turn, so that other threads are
 /// woken less often. After a turn of kLongTurnUs that sent to a large audience, the pause is the longest, so that the audience's next strokes
 /// share their writes. A long turn alone is no reason: the pause would make the next turn long, too, and never end.
@@ -52,26 +48,9 @@ constexpr std::size_t kLargeAudience = 16;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
-constexpr MonotonicMs kCheckWebhooksMs = 1'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
+constexpr std::uint64_t kLargestNamed = 3;
 constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
-
-std::vector<server::Outgoing> outgoing_of(std::vector<DocumentOutput::Frames>&& frames) {
-  std::vector<server::Outgoing> all(frames.size());
-  for (std::size_t i = 0; i < frames.size(); ++i) {
-    all[i].to = std::move(frames[i].to);
-    all[i].credit_bytes = frames[i].bytes->size();
-    all[i].frames = std::move(frames[i].bytes);
-    all[i].kind = ConnKind::binary;
-  }
-  return all;
-}
-
-DocumentSizes document_sizes() {
-  DocumentSizes sizes;
-  sizes.linger_ms /= timer_scale();
-  return sizes;
-}
 
 Now read_clocks() {
   const auto wall = system_clock::now().time_since_epoch();
@@ -80,23 +59,12 @@ Now read_clocks() {
 
 }  // namespace
 
-Loop::Loop(Parts parts)
-    : parts_(std::move(parts)),
-      work_(parts_.io.get_executor()),
-      files_([this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
-      revocation_calls_(
-          parts_.revocations,
-          [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
-      documents_(
-          "yjs-" + parts_.core.hello().epoch, [this](const Channel& channel) { return parts_.core.visible(channel); },
-          document_sizes()),
-      document_transfers_(
-          documents_, "http-" + parts_.core.hello().epoch,
-          [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); },
-          [this](Event&& event) { step(std::move(event)); }),
-      surveys_(parts_.core, random_seed()),
-      survey_lookups_(parts_.core, documents_, parts_.store, parts_.inbox) {
-  documents_.apply({parts_.config.limits, parts_.config.documents});
+Loop::Loop(NodeParts parts, const Wiring& wiring)
+    : parts_(std::move(parts)), routes_(wiring.routes), work_(parts_.io.get_executor()) {
+  parts_.memory_max_bytes = std::max(parts_.memory_max_bytes, kMemoryMin);
+  Host& host = *this;
+  if (wiring.services != nullptr) services_ = wiring.services(host);
+  services_.push_back(std::make_unique<Reports>(host));
   note_list();
 }
 
@@ -123,8 +91,7 @@ void Loop::delay_turn() {
 }
 
 bool Loop::events_wait() const {
-  const bool taken = !received_.empty() || !answers_.empty() || !mail_.empty() || files_.waits() ||
-                     documents_.has_events() || surveys_.has_output();
+  const bool taken = !received_.empty() || !answers_.empty() || !mail_.empty();
   return taken || parts_.mesh.waits() || parts_.inbox.waiting() > 0 || parts_.server.clients_wait();
 }
 
@@ -164,29 +131,49 @@ void Loop::guarded(Handlers&& handlers) {
   }
 }
 
+/// The order of a turn. Services keep the order of their list at each step.
 void Loop::turn() {
   delay_turn();
-  audience_max_ = 0;
   const std::uint64_t began_us = wait_for_events();
-
   now_ = read_clocks();
-  take_events();
-  advance_surveys();
+
+  take_from_peers();
+  const std::uint64_t until_us = monotonic_us() + kEventsUsMax;
+  take_answers(until_us);  // before requests: the store's answers complete earlier ones, and free their memory
+  take_mail(until_us);
+  run_services();
+  if (parts_.server.clients_wait()) serve_waiting_clients(until_us);
+  parts_.inbox.set_paused(parts_.core.behind());
+  if (const bool has = parts_.store.has_backlog(); std::exchange(store_has_backlog_, has) != has)
+    step(StoreBacklog{has});
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
-  if (!parts_.config.webhooks.empty() && now_.monotonic_ms >= next_webhooks_ms_) check_webhooks();
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
+
   parts_.core.end_turn(now_, effects_);
+  audience_max_ = 0;
   apply_effects(effects_, effect_buffers_, *this);
-  release_responses();
   // After the effects, which may have the last of the revocations that this node has missed.
   if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())
     parts_.revocations.mark_complete(knows);
-  documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
-  parts_.server.set_may_be_behind(documents_.may_be_behind());
-  send_documents();
+  if (const bool has = parts_.core.has_backlog(); std::exchange(has_backlog_, has) != has)
+    parts_.server.set_backlog(has);
+  end_services_turn();
+  count_turn(began_us);
+}
 
+void Loop::run_services() {
+  for (const auto& service : services_)
+    service->run();
+}
+
+void Loop::end_services_turn() {
+  for (const auto& service : services_)
+    service->end_turn();
+}
+
+void Loop::count_turn(std::uint64_t began_us) {
   const std::uint64_t ended_us = monotonic_us();
   const std::uint64_t took_us = ended_us - began_us;
   turn_us_ = took_us;
@@ -209,14 +196,16 @@ void Loop::measure_load(std::uint64_t now_us) {
 }
 
 std::int64_t Loop::wait_ms(MonotonicMs now) const {
-  if (stopping_) return kStopCheckMs;
-  const MonotonicMs due = std::min({parts_.core.next_wakeup(), documents_.next_ms(), document_transfers_.next_ms()});
+  MonotonicMs due = stopping_ ? now + kStopCheckMs : parts_.core.next_wakeup();
+  if (store_has_backlog_) due = std::min(due, now + kBacklogCheckMs);
+  for (const auto& service : services_)
+    due = std::min(due, service->next_ms());
   return due > now ? static_cast<std::int64_t>(std::min<MonotonicMs>(due - now, 60'000)) : 0;
 }
 
 void Loop::check_memory() {
   memory_checked_ms_ = now_.monotonic_ms;
-  const std::uint64_t max = std::max(parts_.memory_max_bytes, kMemoryMin);
+  const std::uint64_t max = parts_.memory_max_bytes;
   stats_.memory_max_bytes = max;
   stats_.memory_bytes = anonymous_bytes();
   const std::uint64_t used = stats_.memory_bytes;
@@ -232,17 +221,12 @@ void Loop::check_memory() {
   }
   const std::uint64_t free_bytes = subscribers_max - std::min(subscribers_max, used);
   parts_.server.set_free_memory(free_bytes, nearly_full);
-  documents_.set_memory(free_bytes, max / 4);
-  step(FreeMemory{free_bytes, used >= max});
+  offer_and_step(FreeMemory{free_bytes, used >= max});
 }
 
 void Loop::check_health() {
   next_health_ms_ = now_.monotonic_ms + kCheckHealthMs / timer_scale();
   check_certificate();
-  if (now_.monotonic_ms >= next_sample_ms_) {
-    next_sample_ms_ = now_.monotonic_ms + Trends::kSampleMs;
-    trends_.note(now_.monotonic_ms, room_of(parts_.store.usage()), parts_.core.status().repairs);
-  }
   log_warnings();
 }
 
@@ -253,22 +237,22 @@ void Loop::check_certificate() {
     const std::int64_t left_ms = change_s * 1000 - static_cast<std::int64_t>(now_.wall_us / 1000);
     if (left_ms > 0) next_health_ms_ = std::min(next_health_ms_, now_.monotonic_ms + static_cast<MonotonicMs>(left_ms));
   }
-  std::string impairment = certificate_impairment(server, now_.wall_us);
-  if (impairment == certificate_impairment_) return;
-  certificate_impairment_ = std::move(impairment);
   Impaired impaired;
-  if (!certificate_impairment_.empty()) impaired.reasons.push_back(certificate_impairment_);
+  std::optional<ProblemCode> code;
+  if (const auto impairment = certificate_impairment(server, now_.wall_us)) {
+    impaired.reasons.push_back(*impairment);
+    code = impairment->code;
+  }
+  if (std::exchange(certificate_impairment_, code) == code) return;
   step(std::move(impaired));
 }
 
-void Loop::check_webhooks() {
-  next_webhooks_ms_ = now_.monotonic_ms + kCheckWebhooksMs / timer_scale();
-  parts_.webhooks.set_paused(webhook_pause(parts_.core.status(), parts_.core.knows_deletions()));
-}
-
 void Loop::log_warnings() {
-  for (const Warning& warning : warnings(parts_.config, snapshot())) {
-    const auto [logged, is_new] = logged_warnings_.emplace(warning.subject, now_.monotonic_ms);
+  const Snapshot now = snapshot();
+  std::vector<Problem> all = warnings(parts_.config, now);
+  if (auto note = largest_drawings(parts_.config, now)) all.push_back(std::move(*note));
+  for (const Problem& warning : all) {
+    const auto [logged, is_new] = logged_warnings_.emplace(warning.code, now_.monotonic_ms);
     if (!is_new && now_.monotonic_ms < logged->second + kLogWarningsMs) continue;
     logged->second = now_.monotonic_ms;
     log(Severity::warning, warning.text);
@@ -285,20 +269,10 @@ void Loop::take(Batch<Item>& batch, std::uint64_t until_us, Handle&& handle) {
   }
 }
 
-void Loop::take_events() {
-  const auto to_core = [this](Event&& event) { step(std::move(event)); };
+void Loop::take_from_peers() {
   if (received_.empty()) parts_.mesh.take(received_.refill());
-  if (!received_.empty()) take(received_, monotonic_us() + kEventsUsMax, to_core);
-
-  const std::uint64_t until_us = monotonic_us() + kEventsUsMax;
-  // The store's answers come first: they complete earlier requests and free their memory.
-  take_answers(until_us);
-  take_mail(until_us);
-  if (files_.waits()) files_.run(to_core, now_.monotonic_ms);
-  if (now_.monotonic_ms >= document_transfers_.next_ms()) document_transfers_.run(now_.monotonic_ms);
-  step_documents();
-  if (parts_.server.clients_wait()) serve_waiting_clients(until_us);
-  parts_.inbox.set_paused(parts_.core.behind());
+  if (!received_.empty())
+    take(received_, monotonic_us() + kEventsUsMax, [this](Event&& event) { step(std::move(event)); });
 }
 
 /// Clients that the loop serves itself: one after the other, so that the next one is chosen by what each has used.
@@ -320,7 +294,11 @@ void Loop::serve_waiting_clients(std::uint64_t until_us) {
 
 void Loop::take_answers(std::uint64_t until_us) {
   if (answers_.empty()) parts_.inbox.take_answers(answers_.refill());
-  take(answers_, until_us, [this](Event&& event) { step(std::move(event)); });
+  take(answers_, until_us, [this](Event&& event) {
+    if (const auto* const fill = std::get_if<StoreFill>(&event))
+      disk_watch_.note_fill(*fill, parts_.store.usage(), now_.wall_us);
+    step(std::move(event));
+  });
 }
 
 void Loop::take_mail(std::uint64_t until_us) {
@@ -336,61 +314,48 @@ void Loop::step(Event&& event) {
   parts_.core.step(std::move(event), now_, effects_);
 }
 
-/// Also the events that came of the core's last effects.
-void Loop::step_documents() {
-  if (!documents_.has_events()) return;
-  for (Event& event : documents_.take_events())
-    step(std::move(event));
+bool Loop::offer(const Event& event) {
+  return std::any_of(services_.begin(), services_.end(),
+                     [&event](const auto& service) { return service->take_event(event); });
 }
 
-void Loop::send_documents() {
-  DocumentOutput output = documents_.take_output();
-  document_transfers_.take(output.answers, now_.monotonic_ms);
-  // Credit has no effects. If a subscriber goes on, the core's next_wakeup() is now.
-  for (const SendCredit& credit : output.credits)
-    step(credit);
-  if (!output.frames.empty()) send_to_clients(outgoing_of(std::move(output.frames)));
-  for (DocumentOutput::Close& close : output.closes)
-    parts_.server.close(close.conn, close.code, std::move(close.reason));
-  for (const DocumentOutput::Pause& pause : output.pauses)
-    parts_.server.pause(pause.conn, pause.paused);
-  for (const std::string& room : output.full_rooms) {
-    log(Severity::warning,
-        "a Yjs document has reached limits.document: raise it, delete content, or copy the content to a new room",
-        {{"room", room}, {"limit", std::uint64_t{parts_.config.limits.document_bytes}}});
-  }
-  for (DocumentJob& job : output.jobs) {
-    document_jobs_.run(job.share, [this, run = std::move(job.run)] { parts_.inbox.put(run()); });
-  }
+bool Loop::offer(Effect& effect) {
+  return std::any_of(services_.begin(), services_.end(),
+                     [&effect](const auto& service) { return service->take_effect(effect); });
+}
+
+void Loop::offer_and_step(Event&& event) {
+  require(!offer(event), "no service keeps news of the node from the core");
+  step(std::move(event));
+}
+
+void Loop::pass_on(server::ServiceRequest& request) {
+  const auto takes = [&request](const auto& service) { return service->take_request(request); };
+  require(std::any_of(services_.begin(), services_.end(), takes), "each route has its service");
 }
 
 void Loop::handle_written(const std::vector<SendCredit>& written) {
   for (const SendCredit& one : written) {
-    if (!documents_.on_credit(one, now_.monotonic_ms)) step(one);
+    if (kind_of(one.conn) != ConnKind::binary || !offer(Event{one})) step(one);
   }
 }
 
 void Loop::handle(Mail&& mail) {
   if (auto* event = std::get_if<Event>(&mail)) {
     if (std::holds_alternative<Drain>(*event)) {
-      documents_.hurry();
-      drain_by_ms_ = now_.monotonic_ms + kStoreEditsMs;
-      return;
+      offer(*event);
+      drain_by_ms_ = now_.monotonic_ms + kDrainMs;
+    } else if (std::holds_alternative<ConnClosed>(*event)) {
+      offer_and_step(std::move(*event));
+    } else {
+      step(std::move(*event));
     }
-    if (const auto* const closed = std::get_if<ConnClosed>(event))
-      documents_.on_closed(closed->conn, now_.monotonic_ms);
-    step(std::move(*event));
   } else if (const auto* written = std::get_if<std::vector<SendCredit>>(&mail)) {
     handle_written(*written);
-  } else if (auto* of_document = std::get_if<DocumentRequest>(&mail)) {
-    documents_.take(std::move(*of_document), now_.monotonic_ms);
-    step_documents();
-  } else if (const auto* result = std::get_if<DocumentResult>(&mail)) {
-    documents_.take(*result, now_.monotonic_ms);
+  } else if (auto* for_service = std::get_if<server::ServiceRequest>(&mail)) {
+    pass_on(*for_service);
   } else if (auto* request = std::get_if<server::HttpRequest>(&mail)) {
     serve(std::move(*request));
-  } else if (auto* done = std::get_if<surveys::LookupDone>(&mail)) {
-    surveys_.take(std::move(*done));
   } else if (const auto* settings = std::get_if<NewSettings>(&mail)) {
     apply(*settings);
   } else if (auto* reload = std::get_if<ReloadState>(&mail)) {
@@ -405,17 +370,21 @@ void Loop::apply(const NewSettings& settings) {
   parts_.server.apply(settings.server);
   parts_.mesh.apply(settings.config.nodes, settings.key.get());
   parts_.config = settings.config;
-  parts_.memory_max_bytes = settings.memory_max_bytes;
-  documents_.apply({settings.config.limits, settings.config.documents});
+  parts_.memory_max_bytes = std::max(settings.memory_max_bytes, kMemoryMin);
   parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
-  step(LimitsChanged{settings.config.limits, settings.config.auth.has_value()});
+  offer_and_step(LimitsChanged{settings.config.limits, settings.config.auth.has_value(), settings.config.size_limits});
   step(ListChanged{node_list(settings.config), addresses_hash(settings.config), settings.config.nodes});
 }
 
 std::vector<NodeId> Loop::nodes_in_force() const {
   const MutexLock lock(list_mutex_);
   return nodes_in_force_;
+}
+
+void Loop::reload_services(const ClusterConfig& next) const {
+  for (const auto& service : services_)
+    service->reload(next);
 }
 
 void Loop::note_list() {
@@ -425,129 +394,32 @@ void Loop::note_list() {
 
 void Loop::serve(server::HttpRequest&& request) {
   const ConnId conn = request.conn;
-  HttpAction action = route(std::move(request));
-  if (const auto* kind = std::get_if<Report>(&action)) {
-    if (*kind == Report::status && relay_status(request)) return;
-    if (*kind == Report::give_up) return give_up(conn, request.target);
-  }
-  if (auto* survey = std::get_if<surveys::Request>(&action)) {
-    if (!surveys_.begin(conn, std::move(*survey), now_.monotonic_ms)) parts_.server.answer(conn, too_many_listings());
-    return;
-  }
-  if (auto* file = std::get_if<server::Allowed<StoreFile>>(&action))
-    return files_.begin(std::move(*file), now_.monotonic_ms);
-  if (auto* file = std::get_if<server::Allowed<LoadFile>>(&action))
-    return files_.begin(std::move(*file), now_.monotonic_ms);
-  if (auto* document = std::get_if<server::Allowed<StoreDocument>>(&action))
-    return document_transfers_.begin(std::move(*document), now_.monotonic_ms);
-  if (auto* document = std::get_if<server::Allowed<LoadDocument>>(&action))
-    return document_transfers_.begin(std::move(*document), now_.monotonic_ms);
-  if (auto* call = std::get_if<RevocationCall>(&action)) {
-    if (const auto revoke = revocation_calls_.begin(std::move(*call), wall_s())) step(*revoke);
-    return;
+  server::HttpAction action = server::dispatch(routes_, std::move(request));
+  if (auto* allowed = std::get_if<server::Allowed<Event>>(&action)) {
+    Event event = allowed->take();
+    // The core does not answer signals.
+    if (const auto* const signal = std::get_if<SignalSent>(&event)) {
+      server::HttpResponse response =
+          signal_rates_.admit(*signal, parts_.config.limits.signal_per_s, now_.monotonic_ms);
+      const bool is_refused = response.status != 202;
+      answer(conn, std::move(response));
+      if (is_refused) return;
+    }
+    return step(std::move(event));
   }
   if (auto* follow = std::get_if<server::Allowed<server::FollowEvents>>(&action))
     return parts_.server.follow(std::move(*follow));
-  if (auto* event = std::get_if<server::Allowed<Event>>(&action)) return step(event->take());
-
-  auto* ready_made = std::get_if<server::HttpResponse>(&action);
-  server::HttpResponse response =
-      ready_made != nullptr ? std::move(*ready_made) : report(std::get<Report>(action), request.target);
-  parts_.server.answer(conn, std::move(response));
-}
-
-server::HttpResponse Loop::report(Report kind, std::string_view target) {
-  if (kind == Report::ready) return readiness(parts_.core.status());
-  if (kind == Report::begin_verify) parts_.store_threads.verify();
-  server::HttpResponse response;
-  if (kind == Report::verify || kind == Report::begin_verify) {
-    response.status = kind == Report::verify ? 200 : 202;
-    response.body = verify_json(snapshot());
-  } else if (kind == Report::nodes) {
-    response.body = nodes_json(parts_.config, parts_.core.status());
-  } else if (kind == Report::metrics) {
-    response.content_type = kMetricsContentType;
-    response.body = metrics_text(snapshot());
-  } else {
-    response.body = status_json(parts_.config, snapshot(), server::parameter_of(target, "channel"));
-  }
-  return response;
-}
-
-void Loop::give_up(ConnId conn, std::string_view target) {
-  auto asked = read_give_up(target, parts_.core.status());
-  if (auto* refusal = std::get_if<server::HttpResponse>(&asked)) return parts_.server.answer(conn, std::move(*refusal));
-  step(std::get<GiveUpNodes>(std::move(asked)));
-  held_.hold(conn, report(Report::status, target), now_.monotonic_ms);
-}
-
-/// The store does not wake the loop after a MetaEntry, but the core's next tick does.
-void Loop::release_responses() {
-  if (held_.empty()) return;
-  for (auto& [conn, response] : held_.release(parts_.store_threads.stats().meta, now_.monotonic_ms))
-    parts_.server.answer(conn, std::move(response));
-}
-
-/// False: the request is for this node's own status.
-bool Loop::relay_status(const server::HttpRequest& request) {
-  const NodeId peer = server::parameter_of(request.target, "node");
-  if (peer.empty() || peer == parts_.core.hello().node) return false;
-  const std::optional<bool> can_ask = parts_.core.can_send(peer, Capability::surveys);
-  const Channel channel = server::parameter_of(request.target, "channel");
-  const surveys::Request asked{StatusWanted{valid_channel(channel) ? channel : Channel()}, {}, {peer}};
-  if (!can_ask) {
-    parts_.server.answer(request.conn, server::http_error(404, "there is no node with this id in the cluster"));
-  } else if (!*can_ask) {
-    parts_.server.answer(request.conn, server::http_error(504, "this node has no link to " + peer));
-  } else if (!surveys_.begin(request.conn, asked, now_.monotonic_ms)) {
-    parts_.server.answer(request.conn,
-                         server::http_error(503, "too many requests wait for the status of other nodes: try again"));
-  }
-  return true;
-}
-
-void Loop::advance_surveys() {
-  surveys_.advance(now_.monotonic_ms);
-  if (!surveys_.has_output()) return;
-  surveys::Output output = surveys_.take_output();
-  for (RelayToPeer& message : output.messages)
-    step(std::move(message));
-  std::optional<Snapshot> now;
-  for (surveys::Lookup& lookup : output.lookups) {
-    if (const auto* const wanted = std::get_if<StatusWanted>(&lookup.question)) {
-      StatusReport status{status_json(parts_.config, now ? *now : now.emplace(snapshot()), wanted->channel)};
-      if (status.json.size() > kStatusBytesMax) status.json.clear();
-      surveys_.take(surveys::LookupDone{lookup.ticket, std::move(status)});
-    } else if (auto* const given = std::get_if<LogsGiven>(&lookup.question)) {
-      step(MergeLogs{lookup.ticket, std::move(*given)});
-    } else {
-      if (const auto notice = backup_notice_in(lookup.question)) note_backup(*notice);
-      survey_lookups_.begin(std::move(lookup));
-    }
-  }
-  for (surveys::Result& result : output.results) {
-    if (result.backup) {
-      result.backup->keep = parts_.config.keep;
-      result.backup->ack = parts_.config.ack;
-    }
-    parts_.server.answer(result.conn, response_to(result));
-  }
-}
-
-void Loop::note_backup(const BackupNotice& notice) {
-  parts_.backup = parts_.backup.of_cluster(parts_.core.status().cluster_id);
-  parts_.backup.take(notice, now_.wall_us / 1'000'000);
-  parts_.store_threads.submit(parts_.backup.entry());
+  if (auto* for_service = std::get_if<server::ServiceRequest>(&action)) return pass_on(*for_service);
+  answer(conn, std::get<server::HttpResponse>(std::move(action)));
 }
 
 /// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.
 void Loop::drain_when_stored() {
   if (drain_by_ms_ == 0 || !stopping_) return;
-  if ((documents_.has_uploads() || parts_.core.reading()) && now_.monotonic_ms < drain_by_ms_) return;
-  if (documents_.has_uploads())
-    log(Severity::warning, "the node stops before it has stored all Yjs edits: clients that return send them again");
+  if ((parts_.core.reading() && now_.monotonic_ms < drain_by_ms_) || offer(Event{Drain{}})) return;
   drain_by_ms_ = 0;
   stop_by_ms_ = now_.monotonic_ms + kStopWaitMs;
+  snapshot();  // stores the last findings about the disk
   step(Drain{});
 }
 
@@ -558,7 +430,7 @@ bool Loop::stopped() const {
          parts_.core.status().pending_acks == 0;
 }
 
-Snapshot Loop::snapshot() const {
+Snapshot Loop::snapshot() {
   Snapshot now;
   now.core = parts_.core.status();
   now.server = parts_.server.stats();
@@ -569,28 +441,28 @@ Snapshot Loop::snapshot() const {
   now.loop = stats_;
   now.loop.waiting = parts_.inbox.waiting() + answers_.size() + mail_.size();
   now.loop.refused = parts_.inbox.refused();
-  now.documents = documents_.stats();
   now.revocations = parts_.revocations.count_in_force(wall_s());
-  count_people(now.core);
   now.process = process_usage();
   now.reload = reload_;
   now.loopback = parts_.loopback;
-  now.store_full_in_s = trends_.full_in_s();
-  now.repairs_in_week = trends_.repairs_in_week(now.core.repairs);
   now.time_us = now_.wall_us;
   now.rewrite_failure = parts_.rewriter.failure();
-  now.webhooks = parts_.webhooks.status();
-  now.backup = parts_.backup.of_cluster(now.core.cluster_id);
   now.dev_controls = parts_.dev_controls;
+  for (const auto& service : services_)
+    service->report(now);
+  watch_disk(now);
+  if (store_fills(now)) {
+    const SizesWanted wanted{SizesWanted::Kind::largest, {false, {}, {}, kLargestNamed}};
+    now.largest = parts_.store.sizes(wanted).value_or(SizePage()).names.entries;
+  }
   return now;
 }
 
-/// For operators, people at a document are subscribers, and the document's own connection is none.
-void Loop::count_people(CoreStatus& core) const {
-  for (ChannelStatus& channel : core.busy_channels)
-    channel.subscribers += documents_.people(channel.name);
-  const DocumentStats documents = documents_.stats();
-  core.subscriptions = core.subscriptions - std::min(core.subscriptions, documents.open) + documents.people;
+/// With each snapshot, so that a restart forgets nothing that the node has reported.
+void Loop::watch_disk(Snapshot& now) {
+  DiskWatch::Duties duties = disk_watch_.update(now, now_.monotonic_ms);
+  if (duties.entry) parts_.store_threads.submit(std::move(*duties.entry));
+  if (duties.scrubs) parts_.store_threads.verify();
 }
 
 void Loop::send_to_clients(std::vector<server::Outgoing>&& frames) {
@@ -599,15 +471,8 @@ void Loop::send_to_clients(std::vector<server::Outgoing>&& frames) {
   parts_.server.send(std::move(frames));
 }
 
-void Loop::answer_http(HttpAnswer&& answer) {
-  if (files_.take(answer) || document_transfers_.take(answer)) return;
-  if (const auto* ack = std::get_if<SendAck>(&answer); ack != nullptr && revocation_calls_.take(*ack)) return;
-  if (const auto* error = std::get_if<SendError>(&answer)) revocation_calls_.forget(error->conn);
-  std::visit([this](const auto& any) { parts_.server.answer(any.conn, response_to(any)); }, answer);
-}
-
-void Loop::tell_documents(DocumentNews&& news) {
-  documents_.take(std::move(news), now_.monotonic_ms);
+void Loop::answer_http(HttpAnswer&& of_core) {
+  std::visit([this](const auto& any) { answer(any.conn, response_to(any)); }, of_core);
 }
 
 void Loop::close_client(ConnId conn, const std::string& reason) {
@@ -624,23 +489,12 @@ void Loop::revoke_tokens(const Revocation& revocation) {
 }
 
 void Loop::submit(StoreRequest&& request) {
-  if (const auto* entry = std::get_if<MetaEntry>(&request); entry != nullptr && entry->name == kSetBackEntry)
-    parts_.webhooks.note_loss();
   std::visit([this](auto& any) { parts_.store_threads.submit(std::move(any)); }, request);
 }
 
 void Loop::submit(MeshRequest&& request) {
   if (std::holds_alternative<SetPeers>(request)) note_list();
   std::visit([this](const auto& any) { parts_.mesh.send(any); }, request);
-}
-
-/// The core takes no event while its effects are applied, so a question waits for the next turn.
-void Loop::take_relayed(RelayFromPeer&& relayed) {
-  std::visit([&](auto& message) { surveys_.take(relayed.peer, std::move(message)); }, relayed.message);
-}
-
-void Loop::take_receipts(LogsMerged&& merged) {
-  surveys_.take(surveys::LookupDone{merged.ticket, std::move(merged.receipts)});
 }
 
 void Loop::write_log(const LogLine& line) {

@@ -1,9 +1,10 @@
 // The main loop: one thread that owns the core and the mesh. In each turn it waits for events, passes a limited number
-// of them to the core, ends the core's turn and applies the effects.
+// of them to the core, ends the core's turn and applies the effects. It knows other features only as services (service.h).
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,26 +15,10 @@
 
 #include "base/mutex.h"
 #include "base/pace.h"
-#include "documents/documents.h"
-#include "inkmesh/config.h"
-#include "inkmesh/core.h"
-#include "mesh/mesh.h"
 #include "node/effects.h"
-#include "node/http/document_transfers.h"
-#include "node/http/file_transfers.h"
-#include "node/http/held_responses.h"
-#include "node/http/http_routes.h"
-#include "node/inbox.h"
-#include "node/rewriter.h"
-#include "node/status/snapshot.h"
-#include "node/status/trends.h"
-#include "node/survey_lookups.h"
-#include "node/webhooks/webhooks.h"
-#include "server/fair_thread.h"
-#include "server/server.h"
-#include "store/common/store.h"
-#include "store/store_threads.h"
-#include "surveys/surveys.h"
+#include "node/http/signal_rates.h"
+#include "node/service.h"
+#include "node/status/disk_watch.h"
 
 namespace inkmesh::node {
 
@@ -63,33 +48,17 @@ class Batch {
   std::size_t next_ = 0;
 };
 
-class Loop : private EffectSink {
+class Loop final : private EffectSink, private Host {
  public:
-  /// The objects that the loop uses. They must outlive it.
-  struct Parts {
-    ClusterConfig config;
-    std::uint64_t memory_max_bytes;  ///< that the process may take
-    Inbox& inbox;
-    Core& core;
-    asio::io_context& io;  ///< run by the loop alone
-    mesh::Mesh& mesh;
-    store::Store& store;
-    store::StoreThreads& store_threads;
-    server::Server& server;
-    Rewriter& rewriter;
-    Webhooks& webhooks;
-    std::string dev_controls;  ///< see RunOptions
-    LoopbackListening loopback;
-    access::Revocations& revocations;  ///< those of the store are in it
-    BackupRecord backup;
-  };
-
-  explicit Loop(Parts parts);
+  /// `wiring` must outlive it. Throws what the services' constructors throw.
+  Loop(NodeParts parts, const Wiring& wiring);
 
   /// Runs on the calling thread until StopLoop. If it throws, the process must end.
   void run();
   /// The nodes on the list in force. For any thread.
   std::vector<NodeId> nodes_in_force() const;
+  /// See Service::reload().
+  void reload_services(const ClusterConfig& next) const;
 
  private:
   void turn();
@@ -102,51 +71,56 @@ class Loop : private EffectSink {
   void guarded(Handlers&& handlers);
   bool events_wait() const;
   std::int64_t wait_ms(MonotonicMs now) const;
-  void take_events();
+  void take_from_peers();
   void serve_waiting_clients(std::uint64_t until_us);
+  void run_services();
+  void end_services_turn();
+  void count_turn(std::uint64_t began_us);
   void measure_load(std::uint64_t now_us);
   void check_memory();
   void check_health();
   void check_certificate();
-  void check_webhooks();
   void log_warnings();
   template <typename Item, typename Handle>
   static void take(Batch<Item>& batch, std::uint64_t until_us, Handle&& handle);
   void take_answers(std::uint64_t until_us);
   void take_mail(std::uint64_t until_us);
-  void step(Event&& event);
   void handle(Mail&& mail);
   void handle_written(const std::vector<SendCredit>& written);
-  void step_documents();
-  void send_documents();
   void apply(const NewSettings& settings);
   void note_list();
   void serve(server::HttpRequest&& request);
-  server::HttpResponse report(Report kind, std::string_view target);
-  void give_up(ConnId conn, std::string_view target);
-  void release_responses();
-  bool relay_status(const server::HttpRequest& request);
-  void advance_surveys();
-  void note_backup(const BackupNotice& notice);
+  void pass_on(server::ServiceRequest& request);
+  /// True: a service has taken it.
+  bool offer(const Event& event);
+  /// For the events that services follow, and never take.
+  void offer_and_step(Event&& event);
   void drain_when_stored();
   bool stopped() const;
-  Snapshot snapshot() const;
-  void count_people(CoreStatus& core) const;
+  void watch_disk(Snapshot& now);
 
+  const NodeParts& parts() const override {
+    return parts_;
+  }
+  const Now& now() const override {
+    return now_;
+  }
+  void step(Event&& event) override;
+  Snapshot snapshot() override;
+
+  bool offer(Effect& effect) override;
   void send_to_clients(std::vector<server::Outgoing>&& frames) override;
-  void answer_http(HttpAnswer&& answer) override;
-  void tell_documents(DocumentNews&& news) override;
+  void answer_http(HttpAnswer&& of_core) override;
   void close_client(ConnId conn, const std::string& reason) override;
   void take_clients(const TakeClients& take) override;
   void revoke_tokens(const Revocation& revocation) override;
   void submit(StoreRequest&& request) override;
   void submit(MeshRequest&& request) override;
-  void take_relayed(RelayFromPeer&& relayed) override;
-  void take_receipts(LogsMerged&& merged) override;
   void write_log(const LogLine& line) override;
   void halt(const Halt& halt) override;
 
-  Parts parts_;
+  NodeParts parts_;
+  const server::Routes& routes_;
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   Now now_;
   Pace pace_{100'000};
@@ -154,17 +128,9 @@ class Loop : private EffectSink {
   std::size_t audience_max_ = 0;  ///< the most clients to which the last turn sent the same frames
   Effects effects_;
   EffectBuffers effect_buffers_;
-  Batch<Event> received_;  ///< from peers
-  Batch<Event> answers_;   ///< of the store
-  Batch<Mail> mail_;       ///< from clients
-  FileTransfers files_;
-  HeldResponses held_;
-  RevocationCalls revocation_calls_;
-  Documents documents_;
-  DocumentTransfers document_transfers_;
-  server::FairThread document_jobs_{"documents", 5};  ///< ends before the documents
-  surveys::Surveys surveys_;
-  SurveyLookups survey_lookups_;
+  Batch<Event> received_;        ///< from peers
+  Batch<Event> answers_;         ///< of the store
+  Batch<Mail> mail_;             ///< from clients
   MonotonicMs drain_by_ms_ = 0;  ///< the core gets Drain by then. 0: none is held back
   bool stopping_ = false;
   MonotonicMs stop_by_ms_ = 0;
@@ -173,15 +139,17 @@ class Loop : private EffectSink {
   std::uint64_t busy_us_then_ = 0;  ///< stats_.busy_us_total when the load was measured
   MonotonicMs memory_checked_ms_ = 0;
   bool memory_nearly_full_ = false;
+  bool store_has_backlog_ = false;  ///< as the core knows it
+  bool has_backlog_ = false;        ///< of the cluster, as the server knows it
   MonotonicMs next_health_ms_ = 0;
-  MonotonicMs next_webhooks_ms_ = 0;
-  std::string certificate_impairment_;                       ///< that the core knows
-  std::map<std::string_view, MonotonicMs> logged_warnings_;  ///< by their subjects
+  std::optional<ProblemCode> certificate_impairment_;   ///< that the core knows
+  std::map<ProblemCode, MonotonicMs> logged_warnings_;  ///< when each was logged last
   ReloadState reload_;
   mutable Mutex list_mutex_;
   std::vector<NodeId> nodes_in_force_ GUARDED_BY(list_mutex_);
-  Trends trends_;
-  MonotonicMs next_sample_ms_ = 0;
+  DiskWatch disk_watch_{parts_.store.meta()};
+  Services services_;
+  SignalRates signal_rates_;
 };
 
 }  // namespace inkmesh::node

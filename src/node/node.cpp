@@ -29,7 +29,6 @@
 #include "config/reload.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
-#include "node/http/embedded_files.h"
 #include "node/inbox.h"
 #include "node/loop.h"
 #include "node/process/logging.h"
@@ -40,7 +39,6 @@
 #include "node/process/version.h"
 #include "node/start_state.h"
 #include "node/status/problems.h"
-#include "node/webhooks/webhooks.h"
 #include "server/server.h"
 #include "store/file_repair.h"
 #include "store/store_threads.h"
@@ -67,6 +65,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.checks_tokens = config.auth.has_value();
   settings.durability = config.storage.durability;
   settings.keep = config.keep;
+  settings.size_limits = config.size_limits;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
   settings.extra_copies_ms = MonotonicMs{config.storage.extra_copies_minutes} * 60'000;
   settings.client_limits = config.limits;
@@ -192,9 +191,11 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
 }
 
 void load_revocations(store::Store& store, access::Revocations& revocations) {
-  const auto listed = std::get<RevocationsListed>(store.ask(ListRevocations{}));
-  for (const Revocation& revocation : listed.revocations)
-    revocations.add(revocation, wall_s());
+  revocations.load(
+      [&store](std::size_t limit) {
+        return std::get<RevocationsListed>(store.ask(ListRevocations{limit})).revocations;
+      },
+      wall_s());
 }
 
 void run_loop(Loop& loop) {
@@ -217,8 +218,8 @@ std::vector<std::filesystem::file_time_type> certificate_times(const ClusterConf
 }
 
 void warn_if_open(const ClusterConfig& config) {
-  for (const std::string& text : access_notes(config))
-    log(Severity::warning, text);
+  for (const Problem& note : access_notes(config))
+    log(Severity::warning, note.text);
 }
 
 /// A running node, as far as changed files can change it.
@@ -229,7 +230,6 @@ struct Running {
   RunOptions options;
   access::Validity certificate;  ///< in use
   std::shared_ptr<access::Revocations> revocations;
-  Webhooks& webhooks;
   const Loop& loop;
   ReloadState state = {};
   /// The last reload failed only because of the certificate.
@@ -271,7 +271,7 @@ void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
   settings.memory_max_bytes = memory_max_bytes(next);
   const NodeSettings* const own = find_node(next.nodes, node.self);
   if (is_encrypted(node.used) && own != nullptr) settings.key = own_key(next, *own);
-  node.webhooks.apply(load_webhooks(next));
+  node.loop.reload_services(next);
   node.used = settings.config;
   inbox.put(std::move(settings));
   node.certificate = certificate;
@@ -342,7 +342,7 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   }
 }
 
-void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options,
+void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options, const Wiring& wiring,
                       const ProcessSignals& signals) {
   // Errors in files are reported before the store is opened, which can take minutes.
   const auto revocations = std::make_shared<access::Revocations>();
@@ -350,7 +350,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const access::Validity certificate = access::validity_of(policy.tls.get());
   const NodeSettings* const listed = find_node(file.nodes, self);
   auto key = listed != nullptr ? own_key(file, *listed) : nullptr;
-  std::vector<Webhook> hooks = load_webhooks(file);
+  if (wiring.check_files != nullptr) wiring.check_files(file);
 
   const std::string path = path_of(file.storage.path, self);
   const store::OpenedStore opened = open_store({path, file.storage.map_size_bytes, self}, signals);
@@ -366,28 +366,25 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
         "checkpoints cannot yield to other threads, so some strokes take longer. Allow the system call sched_setattr",
         {{"error", std::generic_category().message(error)}});
   }
-  Webhooks webhooks(self, *store);
+  if (wiring.on_store_opened != nullptr) wiring.on_store_opened(*store);
   StartState start = start_state(file, self, options, *store, stored);
   // A start with another node list is a start with the former one, and a reload.
   const ClusterConfig& config = start.former ? *start.former : file;
   const NodeSettings own = node_settings(config, self);
   if (listed == nullptr) key = own_key(config, own);
-  const server::ServerSettings server_options = server_settings(std::move(policy), own, options);
+  server::ServerSettings server_options = server_settings(std::move(policy), own, options);
+  server_options.routes = wiring.routes;
   const LoopbackListening loopback = loopback_listening(own);
   if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
 
   CoreSettings settings = core_settings(config, self);
   settings.meta = store->meta();
-  const auto last_backup = settings.meta.find(BackupRecord::kEntry);
-  const BackupRecord backup =
-      last_backup == settings.meta.end() ? BackupRecord() : BackupRecord::decode(last_backup->second);
   settings.state = std::move(start.state);
   const Epoch epoch = settings.epoch;
   Core core(std::move(settings), stored);
   load_revocations(*store, *revocations);
   revocations->mark_complete(core.knows_revocations());
   Rewriter rewriter(*store, path, config.storage.rewrite_within_days);
-  webhooks.apply(std::move(hooks));
 
   asio::io_context io(1);
   Inbox inbox(io);
@@ -400,10 +397,11 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   for (MetaEntry& entry : start.unwritten)
     store_threads.submit(std::move(entry));
   mesh::Mesh mesh(io, config, core.hello(), key.get());
-  server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
-                        embedded_files(), io);
-  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter, webhooks,
-             options.dev_controls, loopback, *revocations, backup});
+  server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no), wiring.pages,
+                        io);
+  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
+             options.dev_controls, loopback, *revocations},
+            wiring);
 
   log(Severity::info, "node started",
       {{"version", version()},
@@ -414,7 +412,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"store", path},
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
-  Running running{config, config, self, options, certificate, revocations, webhooks, loop};
+  Running running{config, config, self, options, certificate, revocations, loop};
   if (start.former) {
     reload(running, inbox);
   } else {
@@ -432,13 +430,12 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   inbox.put(Event{Drain{}});
   server.stop(kGoodbyeMs, retry_ms());
   inbox.put(StopLoop{});
-  webhooks.apply({});
   loop_thread.join();
 }
 
 }  // namespace
 
-int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& options) {
+int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& options, const Wiring& wiring) {
   // Must come before the first thread. A thread that does not block the signals would let them end the process.
   const ProcessSignals signals;
   start_logging(options.log_level.empty() ? config.log_level : options.log_level, options.log_json || config.log_json,
@@ -448,7 +445,7 @@ int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& 
       log(Severity::info, "background timers run faster, which is only for tests",
           {{kTimerScaleVariable, std::to_string(timer_scale())}});
     }
-    run_until_signal(config, self, options, signals);
+    run_until_signal(config, self, options, wiring, signals);
   } catch (const NotListed& error) {
     end_process(kExitNotListed, error.what());
   } catch (const store::StoreError& error) {

@@ -9,6 +9,8 @@
 
 namespace inkmesh::node {
 
+struct Wiring;
+
 struct RunOptions {
   /// trace, debug, info, warning, error or off. Empty: log_level of the cluster file.
   std::string log_level = {};
@@ -45,7 +47,7 @@ constexpr int kExitHalted = 70;
 /// again ends the process at once. SIGHUP reads the cluster file and all keys and certificates again; a mistake in any of
 /// them changes nothing, and is a problem in /status until a reload succeeds. A changed certificate is taken without a signal.
 /// Call this function once, from the main thread, before other threads start: it blocks these signals for all threads. If the
-/// node has to halt, the function ends the process and does not return.
-int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& options);
+/// node has to halt, the function ends the process and does not return. `wiring`: the node's routes and services.
+int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& options, const Wiring& wiring);
 
 }  // namespace inkmesh::node

@@ -34,7 +34,7 @@ bool is_unwritten(const store::StoreUsage& usage) {
 
 }  // namespace
 
-Rewriter::Rewriter(store::Store& store, std::string folder, std::uint32_t within_days)
+Rewriter::Rewriter(store::DiskStore& store, std::string folder, std::uint32_t within_days)
     : store_(store), folder_(std::move(folder)), is_store_new_(is_unwritten(store.usage())), within_days_(within_days) {
   worker_.start([this] { run(); });
 }
@@ -63,7 +63,10 @@ void Rewriter::run() {
     do {
       // Deleted bytes have a deadline, and packing can take hours.
       if (is_due(deleted_at_start_us)) remove_deleted_bytes();
-      if (Clock::now() >= upgrade_at && !continue_upgrade()) upgrade_at = Clock::now() + scaled(kUpgradeAgain);
+      if (Clock::now() >= upgrade_at) {
+        const bool is_measured = measure();
+        if (!continue_upgrade() || !is_measured) upgrade_at = Clock::now() + scaled(kUpgradeAgain);
+      }
     } while (pause(failure().empty() ? Clock::duration(scaled(kLookAtStore)) : kRewriteAgain));
   } catch (const std::exception& error) {
     end_process(kExitHalted, std::string("the store failed: ") + error.what());
@@ -124,6 +127,20 @@ void Rewriter::remove_deleted_bytes() {
       rewrite("the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile");
   const MutexLock lock(mutex_);
   failure_ = failure.value_or(failure_);
+}
+
+bool Rewriter::measure() {
+  const store::StoreUsage usage = store_.usage();
+  if (usage.is_measured || !usage.has_index) return true;
+  const std::string failure =
+      store_.measure(paced("the node measures the sizes of its drawings, and serves clients meanwhile"));
+  if (failure.empty()) {
+    log(Severity::info, "the sizes of all drawings are measured");
+  } else if (pause({})) {
+    log(Severity::info, "the sizes of drawings cannot be measured yet, and the node tries again later",
+        {{"reason", failure}});
+  }
+  return failure.empty();
 }
 
 bool Rewriter::continue_upgrade() {

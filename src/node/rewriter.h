@@ -1,4 +1,4 @@
-// The thread that removes the bytes of deleted strokes from the disk while the node runs (Store::rewrite()). It does so soon after a start,
+// The thread that removes the bytes of deleted strokes from the disk while the node runs (DiskStore::rewrite()). It does so soon after a start,
 // and when half of storage.rewrite_within_days has passed since a deletion. Nodes whose folders lie side by side take turns, because each
 // needs free space on their disk. The same thread upgrades a store of an earlier format (store::Upgrade).
 #pragma once
@@ -10,7 +10,7 @@
 
 #include "base/mutex.h"
 #include "base/worker.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 
 namespace inkmesh::node {
 
@@ -18,7 +18,7 @@ namespace inkmesh::node {
 class Rewriter {
  public:
   /// `store` must outlive the object. `folder`: its folder. Destroying the object abandons a rewrite that is running.
-  Rewriter(store::Store& store, std::string folder, std::uint32_t within_days);
+  Rewriter(store::DiskStore& store, std::string folder, std::uint32_t within_days);
 
   void set_within_days(std::uint32_t days);
   /// Why the last rewrite was given up, and the remedy. Empty: it was not.
@@ -37,10 +37,11 @@ class Rewriter {
   /// Returns why it has failed, or an empty text. Nothing: it is another node's turn.
   std::optional<std::string> rewrite(const char* running);
   void remove_deleted_bytes();
-  /// False: it has failed.
+  // These return false if they have failed.
+  bool measure();
   bool continue_upgrade();
 
-  store::Store& store_;
+  store::DiskStore& store_;
   const std::string folder_;
   const bool is_store_new_;  ///< it has no bytes from before the start
   // Only for the thread: rewrites in a row that had to copy permanently removed strokes, and the earliest time of the next one.

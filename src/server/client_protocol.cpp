@@ -178,6 +178,7 @@ std::uint32_t ClientProtocol::count_late(ClientState& client, CountsAs what, std
 void ClientProtocol::set_author(Publish& publish, const ClientState& client) {
   publish.client = client.name;
   publish.user = client.access.user_id();
+  publish.share = client.share;
 }
 
 void ClientProtocol::set_author(SignalSent& sent, const ClientState& client) {
@@ -185,18 +186,8 @@ void ClientProtocol::set_author(SignalSent& sent, const ClientState& client) {
   sent.signal.user = client.access.user_id();
 }
 
-void ClientProtocol::set_author(OfNewcomer& request, const ClientState& client) {
-  request.client = client.name;
-  request.share = client.share;
-}
-
-std::optional<SendError> ClientProtocol::pass_on(Allowed<Event>&& request) {
-  if (sink_.request(std::move(request))) return std::nullopt;
-  return refusal(ErrorCode::unavailable, "the node is too busy", kBusyRetryMs);
-}
-
-std::optional<SendError> ClientProtocol::pass_on(Allowed<DocumentRequest>&& request) {
-  if (sink_.document(std::move(request))) return std::nullopt;
+std::optional<SendError> ClientProtocol::refusal_unless(bool is_taken) {
+  if (is_taken) return std::nullopt;
   return refusal(ErrorCode::unavailable, "the node is too busy", kBusyRetryMs);
 }
 

@@ -17,7 +17,6 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/types.h"
 #include "server/client_requests.h"
-#include "server/document_needs.h"
 #include "server/frame_walk.h"
 #include "server/limits.h"
 #include "server/server.h"
@@ -150,18 +149,24 @@ class ClientProtocol {
   std::optional<SendError> pass_on(ClientState& client, Request request, MonotonicMs now_ms) {
     return pass_on(client, client.access, std::move(request), now_ms);
   }
-  /// The same for a client that has several tokens.
-  template <typename Request>
+  /// The same for a client that has several tokens. `Kept`: Event, or the type under which a service takes the request.
+  template <typename Kept = Event, typename Request>
   std::optional<SendError> pass_on(ClientState& client, const access::Access& access, Request request,
                                    MonotonicMs now_ms) {
     constexpr const Needs<Request>& needed = needs<Request>;
     if (auto refused = count(client, needed.counts_as, weight_of(request), now_ms)) return refused;
     if (auto refused = check(client, access, needed.right, request.channel)) return refused;
     if (const char* fault = needed.fault(request)) return SendError{0, std::nullopt, ErrorCode::bad_message, fault};
+    if (!apply_access(request, access))
+      return SendError{0, std::nullopt, ErrorCode::forbidden, denial(access, kRemovePermanently, request.channel)};
     request.conn = client.conn;
     set_author(request, client);
-    using Kind = std::conditional_t<std::is_constructible_v<Event, Request>, Event, DocumentRequest>;
-    return pass_on(Allowed<Kind>(std::move(request)));
+    Allowed<Kept> allowed(std::move(request));
+    if constexpr (std::is_same_v<Kept, Event>) {
+      return refusal_unless(sink_.request(std::move(allowed)));
+    } else {
+      return refusal_unless(sink_.service(ServiceRequest::of(allowed.take()), allowed.bytes()));
+    }
   }
   /// Counts requests of a client that knows no errors. They are taken in any case. Returns how long the client has to pause then.
   std::uint32_t count_late(ClientState& client, CountsAs what, std::size_t count, MonotonicMs now_ms) const;
@@ -174,16 +179,13 @@ class ClientProtocol {
   // Strokes and signals name their authors, which clients cannot choose.
   static void set_author(Publish& publish, const ClientState& client);
   static void set_author(SignalSent& sent, const ClientState& client);
-  static void set_author(OfNewcomer& request, const ClientState& client);
   template <typename Request>
-  static std::enable_if_t<!std::is_base_of_v<OfNewcomer, Request>> set_author(Request& /*request*/,
-                                                                              const ClientState& /*client*/) {}
+  static void set_author(Request& /*request*/, const ClientState& /*client*/) {}
 
   std::optional<SendError> check(ClientState& client, const access::Access& access, Right right,
                                  const Channel& channel);
   std::optional<SendError> count(ClientState& client, CountsAs what, std::uint32_t weight, MonotonicMs now_ms) const;
-  std::optional<SendError> pass_on(Allowed<Event>&& request);
-  std::optional<SendError> pass_on(Allowed<DocumentRequest>&& request);
+  static std::optional<SendError> refusal_unless(bool is_taken);
   ClientName random_name();
 
   const Endpoint& endpoint_;

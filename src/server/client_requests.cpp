@@ -1,6 +1,36 @@
 #include "server/client_requests.h"
 
+#include <algorithm>
+
+#include "model/removal_marks.h"
+#include "model/unproven_removals.h"
+
 namespace inkmesh::server {
+namespace {
+
+bool is_permanent(const RangeSet& removes) {
+  return std::any_of(removes.entries().begin(), removes.entries().end(), [](const auto& entry) {
+    const auto target = core::target_of(entry.first);
+    return !core::forgotten_epoch(entry.first).empty() || (target && !target->mark.empty());
+  });
+}
+
+}  // namespace
+
+bool apply_access(Publish& publish, const access::Access& access) {
+  // Otherwise a guest's removals could take the room that the owner needs to remove them.
+  if (publish.data.empty() && access.may(Right::admin, publish.channel)) publish.allowance = Allowance::unlimited;
+  // A node that lacks the drawing could accept a second stroke with another guest's op. Erasing it would take the first one out of the history.
+  if (!access.may_remove_permanently()) publish.retry = true;
+  if (publish.removes == nullptr || !is_permanent(*publish.removes)) return true;
+  publish.caller = access.caller();
+  return access.may_remove_permanently();
+}
+
+bool apply_access(DeleteChannel& deletion, const access::Access& access) {
+  deletion.caller = access.caller();
+  return access.may_remove_permanently();
+}
 
 std::string denial(const access::Access& access, std::string_view what, std::string_view on) {
   const char* const with = access.token == nullptr ? " without a token" : " with this token";

@@ -1,8 +1,9 @@
 // The needs of requests of clients: a right on the channel, room in a rate, memory while they wait for the node, and
-// contents that the core can take. Only requests that were checked become an Allowed, and the core gets no others. Those for
-// documents have their needs in document_needs.h, and files and documents over HTTP in node/http/http_routes.h.
+// contents that the core can take. Only requests that were checked become an Allowed, and the core gets no others. Services declare
+// the needs of their own messages, as in services/rooms/document_needs.h.
 #pragma once
 
+#include <any>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -23,7 +24,8 @@ struct FollowEvents {
   StartAt start;
   access::Access access;  ///< of the request
   std::optional<std::uint32_t> poll_wait_ms =
-      {};  ///< it is a long poll, which waits for strokes so long; see long_poll.h
+      {};                 ///< it is a long poll, which waits for strokes so long; see long_poll.h
+  bool is_plain = false;  ///< see ConnKind::plain
 };
 
 /// The rate of a WebSocket that a request counts for. HTTP requests have no rate: a connection has one at a time.
@@ -116,15 +118,37 @@ inline constexpr Needs<PresenceRequest> needs<PresenceRequest>{Right::read, Coun
 template <>
 inline constexpr Needs<HistoryRequest> needs<HistoryRequest>{Right::read, CountsAs::nothing, cursor_bytes, no_fault};
 
-/// The channel of a request, or the drawing whose file or document it is for.
+/// Applies what the caller's token says beyond its right on the channel. Returns false if the request would remove something permanently,
+/// and the caller may not.
+bool apply_access(Publish& publish, const access::Access& access);
+bool apply_access(DeleteChannel& deletion, const access::Access& access);
 template <typename Request>
-auto channel_in(const Request& request) -> decltype((request.channel)) {
-  return request.channel;
+bool apply_access(Request& /*request*/, const access::Access& /*access*/) {
+  return true;
 }
-template <typename Request>
-auto channel_in(const Request& request) -> decltype((request.drawing)) {
-  return request.drawing;
-}
+/// For denial(), after that.
+inline constexpr const char* kRemovePermanently = "permanently remove anything of";
+
+/// Work for a service (node/service.h). Its type decides which service takes it.
+class ServiceRequest {
+ public:
+  template <typename Request>
+  static ServiceRequest of(Request request) {
+    ServiceRequest made;
+    made.request_ = std::move(request);
+    return made;
+  }
+  /// Null if it has another type.
+  template <typename Request>
+  Request* as() {
+    return std::any_cast<Request>(&request_);
+  }
+
+ private:
+  ServiceRequest() = default;
+
+  std::any request_;
+};
 
 /// A request that its client may make. Only the code that checks requests can construct it.
 template <typename Request>

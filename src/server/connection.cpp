@@ -248,7 +248,8 @@ void Connection::on_readable(const asio::error_code& error) {
 
 void Connection::on_received(MonotonicMs now_ms) {
   // Without any other work there is no order to keep.
-  if (shard_->queue_.empty() && shard_->shared_.sink.idle()) return handle_received(now_ms);
+  if (shard_->queue_.empty() && !shard_->throttle_.is_on() && shard_->shared_.sink.idle())
+    return handle_received(now_ms);
   shard_->queue_.add(*this);
 }
 
@@ -381,6 +382,7 @@ Reply Connection::refuse_long_message(std::string_view start) {
 
 void Connection::handle(std::string_view message) {
   const MonotonicMs now_ms = alive_ms();
+  shard_->throttle_.charge(client_.share, message.size(), now_ms);
   // A JSON client that has gone would not read `rate_limited`. So its publishes wait for the rate instead. The connection keeps
   // its place meanwhile, and has the same rate as one that stays. (Edits of binary clients wait in the node.)
   TokenBucket& publishes = client_.publishes;
@@ -416,7 +418,7 @@ void Connection::slow_down(std::uint32_t pause_ms) {
 }
 
 void Connection::send_message(std::string_view message) {
-  if (events_ != nullptr) return send_chunks(wire::event_of(message), 1);
+  if (events_ != nullptr) return send_chunks(wire::event_of(message, kind_of(client_.conn)), 1);
   const bool binary = protocol_->endpoint().binary;
   send(wire::frame_of(message, binary ? websocket::Opcode::binary : websocket::Opcode::text), 1, 0);
 }

@@ -206,8 +206,11 @@ class Connection : public Transport, public FairQueue::Member {
   void continue_request();
   std::optional<HttpResponse> begin_request();
   void ask_node();
-  std::optional<HttpResponse> begin_sign_in();
-  std::optional<HttpResponse> check_token(bool probe);
+  bool is_open_listing() const;
+  std::optional<HttpResponse> refusal_at_door();
+  std::optional<HttpResponse> answer_by_route(const Route& route);
+  std::optional<HttpResponse> check_proxy(const Route& route);
+  std::optional<HttpResponse> check_token(const Route& route);
   ListingCaller listing_caller();
   MonotonicMs answer_due_ms() const;
   void answer_for_late_node();

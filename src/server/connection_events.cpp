@@ -46,7 +46,7 @@ void Connection::follow(FollowEvents&& request) {
     if (request.poll_wait_ms) events_->poll.emplace(now_ms, *request.poll_wait_ms);
     events_->is_chunked = http_->reader.request().get_version() != "HTTP/1.0";
     protocol_ = shard_->events_protocol_.get();
-    client_.conn = conn_as(ConnKind::stream, client_.conn);
+    client_.conn = conn_as(request.is_plain ? ConnKind::plain : ConnKind::stream, client_.conn);
     if (auto refusal = shard_->events_protocol_->follow(client_, std::move(request), now_ms))
       respond(std::move(*refusal));
   });
@@ -66,11 +66,6 @@ void Connection::send_events(const Outgoing& events, bool crowd) {
   if (poll) poll->note(events.event, events.frames->size());
   // It brings the end closer.
   if (poll && events.event == EventKind::live) check_again(monotonic_ms() + 1);
-  // Not before the first event: a block without an id would make some clients forget theirs.
-  if (is_first) {
-    const std::uint64_t retry_ms = poll ? kPollRetryMs : kStreamRetryMsMin + id() * 37 % kStreamRetryMsMin;
-    send_chunks(wire::chunk_of("retry: " + std::to_string(retry_ms) + "\n\n"));
-  }
   if (events.event == EventKind::end) end_events();
 }
 
@@ -78,7 +73,7 @@ void Connection::send_chunks(const SharedBytes& chunks, std::size_t events, std:
   send(events_->is_chunked ? chunks : wire::without_chunks(*chunks), events, credit_bytes, crowd);
 }
 
-/// Queues the head of the response.
+/// Queues the head of the response, and the line that begins its first event.
 void Connection::open_events() {
   set_phase(Phase::open);
   pinged_ms_ = unattended_ms_ = phase_since_ms_;
@@ -90,6 +85,8 @@ void Connection::open_events() {
   const BodyEnd end = events_->is_chunked ? BodyEnd::last_chunk : BodyEnd::close;
   send(std::make_shared<const std::string>(head_of(response, http_->keep, end)), 0, 0);
   if (http_->head_only) return end_events();
+  const std::uint64_t retry_ms = events_->poll ? kPollRetryMs : kStreamRetryMsMin + id() * 37 % kStreamRetryMsMin;
+  send_chunks(wire::line_of("retry: " + std::to_string(retry_ms)));
   // The token may have been revoked while the request waited.
   refresh_access(phase_since_ms_);
   if (is_endless) await_hangup();
@@ -120,14 +117,15 @@ MonotonicMs Connection::check_events(MonotonicMs now_ms) {
   }
   if (events_->poll) {
     end_poll_if_due(now_ms);
-    return closing_since_ms_ != 0 ? now_ms + idle_ms : std::min(now_ms + idle_ms, events_->poll->end_ms());
+    if (closing_since_ms_ != 0) return now_ms + idle_ms;
   }
   if (now_ms >= pinged_ms_ + kCommentMs) {
-    static const SharedBytes comment = wire::chunk_of(":\n\n");
+    static const SharedBytes comment = wire::line_of(":");
     pinged_ms_ = now_ms;
     if (outbox_.empty()) send_chunks(comment);
   }
-  return std::min(now_ms + idle_ms, pinged_ms_ + kCommentMs);
+  const MonotonicMs next_ms = std::min(now_ms + idle_ms, pinged_ms_ + kCommentMs);
+  return events_->poll ? std::min(next_ms, events_->poll->end_ms()) : next_ms;
 }
 
 void Connection::end_poll_if_due(MonotonicMs now_ms) {

@@ -10,10 +10,13 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include <asio/ip/tcp.hpp>
 #include <asio/post.hpp>
 
+#include "base/text.h"
+#include "inkmesh/problem_codes.h"
 #include "server/connection.h"
 #include "server/http_semantics.h"
 #include "server/http_syntax.h"
@@ -25,10 +28,6 @@
 
 namespace inkmesh::server {
 namespace {
-
-bool is_probe(std::string_view path) {
-  return path == "/healthz" || path == "/readyz" || path == "/status" || path == "/metrics";
-}
 
 /// A longer body is sent after its head, and not copied behind it.
 constexpr std::size_t kCopiedBodyBytesMax = std::size_t{1} << 20;
@@ -54,8 +53,36 @@ HttpResponse preflight_answer() {
       {"Access-Control-Allow-Methods", kMethods},
       {"Access-Control-Allow-Headers",
        "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma, "
-       "Last-Event-ID"},
+       "Last-Event-ID, X-Requested-With, Idempotency-Key, "
+       "HX-Request, HX-Trigger, HX-Trigger-Name, HX-Target, HX-Current-URL, HX-Boosted, HX-Prompt"},
       {"Access-Control-Max-Age", "86400"}};
+  return answer;
+}
+
+/// "/healthz, /readyz and /status"
+std::string paths_at_admin_address(const Routes& routes) {
+  std::vector<std::string> paths;
+  for (const Route& route : routes) {
+    if (route.has(kAtAdminAddress) && (paths.empty() || paths.back() != route.pattern))
+      paths.emplace_back(route.pattern);
+  }
+  if (paths.size() < 2) return joined(paths);
+  return joined({paths.begin(), paths.end() - 1}) + " and " + paths.back();
+}
+
+/// The route for an OPTIONS request that is no preflight. Only at the path of a probe does the caller need no token.
+Route route_for_options(const Routes& routes, const Route& asked) {
+  const auto found =
+      std::find_if(routes.begin(), routes.end(), [](const Route& route) { return route.has(kAnswersOptions); });
+  if (found == routes.end()) return kNoRoute;
+  Route route = *found;
+  if (!asked.has(kProbe)) route.token = TokenFrom::header;
+  return route;
+}
+
+HttpResponse healthy() {
+  HttpResponse answer;
+  answer.body = "{\"ok\":true}";
   return answer;
 }
 
@@ -111,7 +138,7 @@ void Connection::on_request_read(std::size_t size) {
     phase_since_ms_ = monotonic_ms();
     check_again(phase_since_ms_ + kHandshakeMs);
   }
-  http_->reader.set_document_bytes_max(shard_->limits_.document_message_bytes);
+  http_->reader.set_limits(shard_->shared_.settings.routes, shard_->limits_.document_message_bytes);
   http_->reader.read({http_->buffer.data(), size});
   continue_request();
 }
@@ -135,7 +162,7 @@ void Connection::continue_request() {
   if (phase_ == Phase::handshake) {
     if (auto answer = begin_request()) return respond(std::move(*answer));
   }
-  if (state == HttpReader::State::refused) return respond(http_error(reader.status(), reader.reason()));
+  if (state == HttpReader::State::refused) return respond(reader.refusal());
   if (!hold_bytes(cursor_bytes + reader.body_bytes())) return refuse();
   state == HttpReader::State::complete ? ask_node() : read_request();
 }
@@ -147,7 +174,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   const HttpReader& reader = http_->reader;
   const HttpReader::Request& request = reader.request();
   http_->head_only = request.get_method() == "HEAD";
-  if (reader.state() == HttpReader::State::refused) return http_error(reader.status(), reader.reason());
+  if (reader.state() == HttpReader::State::refused) return reader.refusal();
   http_->keep = keeps_connection(request);
   // Nobody would get the answer.
   if (writing_ended() && only_reads(request.get_method())) return HttpResponse();
@@ -155,23 +182,8 @@ std::optional<HttpResponse> Connection::begin_request() {
     shard_->stats_.refused.add(1);
     return http_error(429, kManyOfAddress);
   }
-  // Monitoring and load balancers need answers most when the node takes nothing else.
-  const bool probe = is_probe(path_of(request.get_uri()));
-  if (shard_->draining_ || (!take_place() && !probe)) {
-    shard_->stats_.refused.add(1);
-    return http_error(503, shard_->draining_ ? "the node is stopping" : kManyConnections);
-  }
-  if (!allows_page(request)) return http_error(403, kForeignPage);
-  if (!is_method(request.get_method())) return http_error(501, "the node does not know this method");
-  const bool is_open_listing = shard_->tokens_ == nullptr && is_listing_path(path_of(request.get_uri()));
-  if (admin_ && !probe && !is_open_listing && path_of(request.get_uri()) != "/verify") {
-    return http_error(404, "this address is for operators: /healthz, /readyz, /status, /metrics and /verify");
-  }
-  // The address is open to everybody who reaches it, but not to any page in an operator's browser.
-  if (admin_ && !request.get_header("Origin").empty()) return http_error(403, "pages may not use this address");
-  if (const char* refusal = is_open_listing ? refusal_of_listing(listing_caller()) : nullptr)
-    return http_error(403, refusal);
-  if (auto refusal = refusal_of_headers(request)) return refusal;
+  if (auto refusal = refusal_at_door()) return refusal;
+  if (auto refusal = refusal_of_headers(request, reader.route())) return refusal;
   HttpRequest& asked = http_->asked;
   asked.conn = conn_as(ConnKind::http, id());
   asked.method = request.get_method();
@@ -180,25 +192,18 @@ std::optional<HttpResponse> Connection::begin_request() {
   asked.share = client_.share;
   asked.if_none_match = request.get_header("If-None-Match");
   asked.last_event_id = request.get_header("Last-Event-ID");
+  asked.idempotency_key = request.get_header("Idempotency-Key");
+  asked.tokens = admin_ ? nullptr : shard_->tokens_;
+  asked.vouched_user.clear();
+  Route route = reader.route();
   if (asked.method == "OPTIONS") {
     if (!request.get_header("Access-Control-Request-Method").empty()) return preflight_answer();
-    // Load balancers ask so whether the node takes clients.
-    asked.method = "GET";
-    asked.target = "/readyz";
+    route = route_for_options(shard_->shared_.settings.routes, route);
+    asked.method = route.method;
+    asked.target = route.pattern;
   }
-  if (shard_->protocol_at(path_of(asked.target)) != nullptr) return upgrade_required();
-  asked.tokens = admin_ ? nullptr : shard_->tokens_;
-  if (auto answer = begin_sign_in()) return answer;
-  if (auto own = route_http(asked.method, asked.target, request.get_header("Accept-Encoding"), shard_->shared_.files))
-    return own;
-
-  const bool is_welcome = path_of(asked.target) == kWelcomePath;
-  if (is_welcome || is_events_path(path_of(asked.target))) {
-    if (const auto reason = std::atomic_load(&shard_->shared_.refusal)) return http_error(503, *reason);
-  }
-  if (auto refusal = check_token(probe)) return refusal;
-  if (is_welcome) return shard_->events_protocol_->welcome(asked);
-  asked.may_list = is_open_listing || (asked.tokens != nullptr && asked.access.may(Right::admin, {}));
+  if (auto answer = answer_by_route(route)) return answer;
+  asked.may_list = is_open_listing() || (asked.tokens != nullptr && asked.access.may(Right::admin, {}));
   if (reader.state() == HttpReader::State::body && awaits_continue(request)) {
     constexpr std::string_view answer = "HTTP/1.1 100 Continue\r\n\r\n";
     const iovec part{const_cast<char*>(answer.data()), answer.size()};
@@ -207,28 +212,75 @@ std::optional<HttpResponse> Connection::begin_request() {
   return std::nullopt;
 }
 
+/// True if the request is for a listing on a cluster without `auth`.
+bool Connection::is_open_listing() const {
+  return shard_->tokens_ == nullptr && http_->reader.route().right.kind == RouteRight::Kind::listing;
+}
+
+/// Takes a place for the request. Returns the refusals that depend on where it comes from, and at which address it has arrived.
+std::optional<HttpResponse> Connection::refusal_at_door() {
+  const HttpReader::Request& request = http_->reader.request();
+  const Route& route = http_->reader.route();
+  if (shard_->draining_ || (!take_place() && !route.has(kProbe))) {
+    shard_->stats_.refused.add(1);
+    return http_error(503, shard_->draining_ ? "the node is stopping" : kManyConnections);
+  }
+  if (!allows_page(request)) return http_error(403, kForeignPage);
+  if (!is_method(request.get_method())) return http_error(501, "the node does not know this method");
+  if (admin_ && !route.has(kAtAdminAddress) && !is_open_listing()) {
+    return http_refusal(404, ProblemCode::admin_address,
+                        "this address is for operators: " + paths_at_admin_address(shard_->shared_.settings.routes));
+  }
+  // The address is open to everybody who reaches it, but not to any page in an operator's browser.
+  if (admin_ && !request.get_header("Origin").empty()) return http_error(403, "pages may not use this address");
+  if (const char* refusal = is_open_listing() ? refusal_of_listing(listing_caller()) : nullptr)
+    return http_refusal(403, ProblemCode::listing_restricted, refusal);
+  return std::nullopt;
+}
+
+/// Notes who the caller is. Returns the refusal of that, or the server's own answer. Nothing: the request is for the node.
+std::optional<HttpResponse> Connection::answer_by_route(const Route& route) {
+  const HttpRequest& asked = http_->asked;
+  if (route.endpoint() != nullptr) return upgrade_required();
+  const HttpResponse* page = nullptr;
+  if (route.is_answered_by(ServerAnswer::page)) {
+    const bool has_start_page = asked.tokens != nullptr && asked.tokens->sign_in();
+    if (auto redirect = has_start_page ? front_door(asked.method, asked.target) : std::nullopt) return redirect;
+    page = find_page(asked.target, http_->reader.request().get_header("Accept-Encoding"), shard_->shared_.files);
+    if (page == nullptr) return check_token(kNoRoute);
+  }
+  if (route.has(kOpensClient)) {
+    if (const auto reason = std::atomic_load(&shard_->shared_.refusal)) return http_error(503, *reason);
+  }
+  if (auto refusal = route.token == TokenFrom::proxy ? check_proxy(route) : std::nullopt) return refusal;
+  if (auto refusal = check_token(route)) return refusal;
+  if (!std::holds_alternative<ServerAnswer>(route.handler)) return std::nullopt;
+  if (!route.takes(asked.method)) return wrong_method(shard_->shared_.settings.routes, route);
+  if (page != nullptr) return *page;
+  return route.is_answered_by(ServerAnswer::welcome) ? shard_->events_protocol_->welcome(asked) : healthy();
+}
+
 /// Notes the rights of the request. Returns the refusal of its token.
-std::optional<HttpResponse> Connection::check_token(bool probe) {
+std::optional<HttpResponse> Connection::check_token(const Route& route) {
   const HttpReader::Request& request = http_->reader.request();
   HttpRequest& asked = http_->asked;
-  const std::string_view path = path_of(asked.target);
   const access::TokenChecker* const tokens = asked.tokens.get();
-  const bool takes_no_token = is_before_sign_in(path);
-  std::optional<std::string> token = takes_no_token ? std::nullopt : bearer_token(request.get_header("Authorization"));
-  // An EventSource can set no header.
-  const std::string in_query = is_events_path(path) ? parameter_of(asked.target, "token") : std::string();
+  const bool needs_valid_one = route.token == TokenFrom::header || route.token == TokenFrom::header_or_query;
+  std::optional<std::string> token;
+  if (needs_valid_one || route.token == TokenFrom::header_if_valid)
+    token = bearer_token(request.get_header("Authorization"));
+  const std::string in_query =
+      route.token == TokenFrom::header_or_query ? parameter_of(asked.target, "token") : std::string();
   if (!in_query.empty()) token = in_query;
-  // The operator needs these two to end a wait for nodes that will never return.
-  const bool is_way_out = path == "/status" || path == "/give-up";
-  if (token && tokens != nullptr && !tokens->knows_revocations() && !is_way_out) {
+  if (token && tokens != nullptr && !tokens->knows_revocations() && !route.has(kBeforeRevocations)) {
     const auto reason = std::atomic_load(&shard_->shared_.refusal);
-    if (path != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
+    if (!route.has(kAnswersOptions)) return http_error(503, reason ? *reason : access::kRevocationsUnknown);
     token.reset();
   }
   auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
-  } else if (probe || takes_no_token) {
+  } else if (!needs_valid_one) {
     asked.access = {nullptr, tokens->anonymous()};
   } else {
     return http_error(401, std::get<std::string>(access) + (in_query.empty() ? misplaced_token(request) : ""));
@@ -236,14 +288,12 @@ std::optional<HttpResponse> Connection::check_token(bool probe) {
   return std::nullopt;
 }
 
-/// Notes for whom a proxy vouches. Returns the refusal of that, or the redirect to the start page.
-std::optional<HttpResponse> Connection::begin_sign_in() {
+/// Notes for whom a proxy vouches. Returns the refusal of that.
+std::optional<HttpResponse> Connection::check_proxy(const Route& route) {
   HttpRequest& asked = http_->asked;
-  asked.vouched_user.clear();
-  if (asked.tokens == nullptr || !asked.tokens->sign_in()) return std::nullopt;
+  if (asked.tokens == nullptr || !asked.tokens->sign_in() || !route.takes(asked.method)) return std::nullopt;
   const std::string& user_header = asked.tokens->sign_in()->user_header;
-  if (user_header.empty() || asked.method != "POST" || path_of(asked.target) != kSignInPath)
-    return front_door(asked.method, asked.target);
+  if (user_header.empty()) return std::nullopt;
   const HttpReader::Request& request = http_->reader.request();
   const std::optional<IpAddress> peer = address_of_end(socket_fd(), getpeername);
   const std::string& origin = request.get_header("Origin");
@@ -251,7 +301,8 @@ std::optional<HttpResponse> Connection::begin_sign_in() {
       origin.empty() || shard_->pages_.is_own(origin, host_of(request.get_uri(), request.get_header("Host")),
                                               request.get_header("X-Forwarded-Host"));
   auto user = vouched_user(
-      {peer && shard_->proxies_.contains(*peer), has_proxy_header_, is_own_page, http_->reader.head()}, user_header);
+      {peer && shard_->proxies_.contains(*peer), has_proxy_header_, is_own_page, http_->reader.head(), route.pattern},
+      user_header);
   if (auto* refusal = std::get_if<HttpResponse>(&user)) return std::move(*refusal);
   asked.vouched_user = std::get<std::string>(std::move(user));
   return std::nullopt;
@@ -278,13 +329,13 @@ void Connection::ask_node() {
   set_phase(Phase::waiting);
   check_again(answer_due_ms());
   http_->asked.body = http_->reader.take_body();
+  shard_->throttle_.charge(client_.share, http_->asked.body.size(), phase_since_ms_);
   const bool taken = shard_->shared_.sink.http(std::move(http_->asked));
   if (!taken) respond(http_error(503, "the node is overloaded"));
 }
 
 MonotonicMs Connection::answer_due_ms() const {
-  const HttpReader::Request& request = http_->reader.request();
-  const bool loads_document = only_reads(request.get_method()) && is_document_path(path_of(request.get_uri()));
+  const bool loads_document = http_->reader.route().has(kLoadsDocument);
   return phase_since_ms_ + kHttpAnswerMs + (loads_document ? shard_->limits_.document_bytes / kLoadBytesPerMs : 0);
 }
 
@@ -341,11 +392,14 @@ void Connection::hold_answer(HttpResponse& response) {
 }
 
 /// Pages elsewhere may read the answer, because it depends on nothing that only a browser knows, except behind a proxy's login.
+/// A browser's cookies may pass such a login, so only the origins that the operator has listed may send them.
 void Connection::allow_origin(HttpResponse& response) const {
   const HttpReader::Request& request = http_->reader.request();
   const std::string& origin = request.get_header("Origin");
-  if (!origin.empty() && !admin_ && path_of(request.get_uri()) != kSignInPath && allows_page(request))
-    response.headers.emplace_back("Access-Control-Allow-Origin", origin);
+  if (origin.empty() || admin_ || http_->reader.route().has(kNotForOtherSites) || !allows_page(request)) return;
+  response.headers.emplace_back("Access-Control-Allow-Origin", origin);
+  if (shard_->pages_.may_send_credentials(origin))
+    response.headers.emplace_back("Access-Control-Allow-Credentials", "true");
 }
 
 void Connection::respond(HttpResponse&& response) {
@@ -400,7 +454,7 @@ void Connection::on_answered() {
     if (phase_ != Phase::handshake) return;
     guarded([this] {
       http_->kept = true;
-      http_->reader.set_document_bytes_max(shard_->limits_.document_message_bytes);
+      http_->reader.set_limits(shard_->shared_.settings.routes, shard_->limits_.document_message_bytes);
       http_->reader.next();
       continue_request();
     });
@@ -423,7 +477,7 @@ void Connection::end_request() {
 
 void Connection::start_websocket() {
   started_ = true;
-  if (!admin_) protocol_ = shard_->protocol_at(path_of(http_->reader.request().get_uri()));
+  if (!admin_) protocol_ = shard_->protocol_of(http_->reader.route());
   // websocketpp counts too many bytes for each line and each read of a head. So it gets the parsed head, and reads only a placeholder
   // for the last line, with the CR LF CR LF after which FrameWalk expects frames.
   const_cast<HttpReader::Request&>(websocket_->get_request()) = http_->reader.request();

@@ -7,7 +7,7 @@
 namespace inkmesh::server {
 namespace {
 
-const Endpoint kEventsEndpoint = {"/channels/*/events", "", false, "", kCursorRequestBytesMax, nullptr};
+const Endpoint kEventsEndpoint = {"", false, "", kCursorRequestBytesMax, nullptr};
 
 HttpResponse response_for(const SendError& error) {
   return http_error(wire::http_status_of(error.code), error.message);
@@ -28,7 +28,6 @@ std::optional<HttpResponse> EventsProtocol::follow(ClientState& client, FollowEv
 }
 
 HttpResponse EventsProtocol::welcome(const HttpRequest& request) {
-  if (request.method != "GET" && request.method != "HEAD") return wrong_method("GET, HEAD");
   wire::ClientHello hello;
   if (std::string name = parameter_of(request.target, "client"); !name.empty()) {
     if (!valid_client(name)) return http_error(400, "client must be 1 to 64 of A-Z a-z 0-9 _ . : -");

@@ -10,8 +10,6 @@
 
 namespace inkmesh::server {
 
-constexpr std::string_view kWelcomePath = "/welcome";
-
 class EventsProtocol : public ClientProtocol {
  public:
   /// `sink` must outlive it.
@@ -19,7 +17,7 @@ class EventsProtocol : public ClientProtocol {
 
   /// Opens the client and subscribes it. Returns the refusal, after which on_closed() must follow as usual.
   std::optional<HttpResponse> follow(ClientState& client, FollowEvents&& request, MonotonicMs now_ms);
-  /// The answer to a request for kWelcomePath. No client is opened.
+  /// The answer to GET /welcome. No client is opened.
   HttpResponse welcome(const HttpRequest& request);
 
   /// A stream has no messages from its client.

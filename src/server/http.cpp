@@ -18,6 +18,7 @@
 #include "server/http_semantics.h"
 #include "server/http_syntax.h"
 #include "server/limits.h"
+#include "wire/client_codec.h"
 
 namespace inkmesh::server {
 namespace {
@@ -103,13 +104,6 @@ std::size_t host_at(std::string_view target) {
   return 0;
 }
 
-/// `/files/NAME` for `/channels/plan/files/NAME`. Empty for other paths.
-std::string_view behind_channel(std::string_view path) {
-  constexpr std::string_view channels = "/channels/";
-  const std::size_t folder = starts_with(path, channels) ? path.find('/', channels.size()) : std::string_view::npos;
-  return folder == std::string_view::npos ? std::string_view() : path.substr(folder);
-}
-
 }  // namespace
 
 // ---- requests -------------------------------------------------------------------------------------------------------
@@ -146,7 +140,7 @@ bool valid_websocket_key(std::string_view key) {
   return key.size() == 24 && key.substr(22) == "==" && std::all_of(key.begin(), key.begin() + 22, is_base64);
 }
 
-std::string error_json(int status, std::string_view message) {
+std::string error_json(int status, std::string_view message, std::string_view problem) {
   constexpr std::array<std::pair<int, const char*>, 12> codes = {{
       {401, "unauthorized"},
       {403, "forbidden"},
@@ -163,13 +157,10 @@ std::string error_json(int status, std::string_view message) {
   }};
   const auto* found = std::find_if(codes.begin(), codes.end(), [&](const auto& code) { return code.first == status; });
   const char* code = found != codes.end() ? found->second : status >= 500 ? "unavailable" : "bad_message";
-  return JsonWriter()
-      .begin_object()
-      .member("type", "error")
-      .member("code", code)
-      .member("message", message)
-      .end_object()
-      .take();
+  JsonWriter json;
+  json.begin_object().member("type", "error").member("code", code).member("message", message);
+  if (!problem.empty()) json.member("problem", problem);
+  return json.end_object().take();
 }
 
 HttpResponse http_error(int status, std::string_view message) {
@@ -179,6 +170,13 @@ HttpResponse http_error(int status, std::string_view message) {
   if (status == 503) response.headers.emplace_back("Retry-After", "1");
   if (status == 415) response.headers.emplace_back("Accept-Encoding", "identity");
   if (status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return response;
+}
+
+HttpResponse http_error(ErrorCode code, std::string message) {
+  HttpResponse response;
+  response.status = wire::http_status_of(code);
+  response.body = wire::encode(SendError{0, std::nullopt, code, std::move(message)});
   return response;
 }
 
@@ -209,28 +207,6 @@ HttpResponse HttpRequest::denied(std::string_view what, std::string_view on) con
 
 HttpResponse HttpRequest::malformed(const char* fault) {
   return http_error(400, fault);
-}
-
-bool is_document_path(std::string_view path) {
-  constexpr std::string_view documents = "/documents/";
-  return path.substr(0, documents.size()) == documents;
-}
-
-bool is_file_path(std::string_view path) {
-  return starts_with(behind_channel(path), "/files");
-}
-
-bool is_events_path(std::string_view path) {
-  constexpr std::string_view events = "/events";
-  return behind_channel(path) == events;
-}
-
-SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
-  if (is_document_path(path)) return {document_bytes_max, kDocumentMessageLimit};
-  // The question must fit into a frame between nodes.
-  if (path == "/backup") return {std::size_t{2} << 20, "the limit for a request of a backup"};
-  return is_file_path(path) ? SizeLimit{kFileBytesMax, "the limit for a file"}
-                            : SizeLimit{kFrameBytesMax, "the limit for a request"};
 }
 
 std::string http_date(std::int64_t seconds) {
@@ -274,19 +250,12 @@ std::string head_of(const HttpResponse& response, bool keep, BodyEnd end) {
   return head + cache_header_lines(response) + "\r\n";
 }
 
-std::optional<HttpResponse> route_http(const std::string& method, std::string_view target,
-                                       std::string_view accept_encoding, const HttpFiles& files) {
+const HttpResponse* find_page(std::string_view target, std::string_view accept_encoding, const HttpFiles& files) {
+  if (!files) return nullptr;
   const std::string path(path_of(target));
-  const bool healthz = path == "/healthz";
   const bool gzip = accepts_gzip(accept_encoding);
-  const HttpResponse* file = files && wants_whole(target) ? files(path + "?whole=1", gzip) : nullptr;
-  if (files && file == nullptr) file = files(path, gzip);
-  if (!healthz && file == nullptr) return std::nullopt;
-  if (method != "GET" && method != "HEAD") return wrong_method("GET, HEAD");
-  if (!healthz) return *file;
-  HttpResponse healthy;
-  healthy.body = "{\"ok\":true}";
-  return healthy;
+  const HttpResponse* const whole = wants_whole(target) ? files(path + "?whole=1", gzip) : nullptr;
+  return whole != nullptr ? whole : files(path, gzip);
 }
 
 const char* reason_of(int status) {
@@ -332,6 +301,10 @@ const char* reason_of(int status) {
 bool Pages::allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {
   if (origin.empty() || origins_.empty()) return true;
   return std::find(origins_.begin(), origins_.end(), origin) != origins_.end() || is_own(origin, host, forwarded_host);
+}
+
+bool Pages::may_send_credentials(std::string_view origin) const {
+  return origin != "null" && std::find(origins_.begin(), origins_.end(), origin) != origins_.end();
 }
 
 bool Pages::is_own(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {

@@ -35,25 +35,17 @@ std::string_view host_of(std::string_view target, std::string_view host);
 /// True for the value of Sec-WebSocket-Key: 16 bytes in base64.
 bool valid_websocket_key(std::string_view key);
 
-/// An error as JSON: `{"type":"error","code":…,"message":…}`. The code follows from the HTTP status.
-std::string error_json(int status, std::string_view message);
+/// An error as JSON: `{"type":"error","code":…,"message":…}`. The code follows from the HTTP status. For `problem`, see http_refusal().
+std::string error_json(int status, std::string_view message, std::string_view problem = {});
 HttpResponse http_error(int status, std::string_view message);
+/// The same for an error of the protocol, whose code decides the status.
+HttpResponse http_error(ErrorCode code, std::string message);
 /// `allowed`: methods, as in "GET, HEAD".
 HttpResponse wrong_method(std::string_view allowed);
 /// `target` is relative, so that it also holds behind a proxy that puts the node below a path.
 HttpResponse redirect_to(std::string_view target);
 /// For requests without a WebSocket handshake to an endpoint's path.
 HttpResponse upgrade_required();
-
-/// True for the paths of Yjs documents.
-bool is_document_path(std::string_view path);
-/// `/channels/{channel}/files`, and what is below it.
-bool is_file_path(std::string_view path);
-/// `/channels/{channel}/events`
-bool is_events_path(std::string_view path);
-
-/// The limit on the body of a request for this path. `document_bytes_max`: limits.document_message.
-SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max);
 
 /// `Sun, 06 Nov 1994 08:49:37 GMT`, for a time in seconds since 1970.
 std::string http_date(std::int64_t seconds);
@@ -65,9 +57,8 @@ enum class BodyEnd { length, last_chunk, close };
 /// connection within kHttpIdleMs.
 std::string head_of(const HttpResponse& response, bool keep, BodyEnd end = BodyEnd::length);
 
-/// The server's answer for /healthz and files. Nothing for other paths: the node answers them.
-std::optional<HttpResponse> route_http(const std::string& method, std::string_view target,
-                                       std::string_view accept_encoding, const HttpFiles& files);
+/// The response for the page or file that a target names. Null: there is none.
+const HttpResponse* find_page(std::string_view target, std::string_view accept_encoding, const HttpFiles& files);
 
 /// `Not Found` for 404.
 const char* reason_of(int status);
@@ -108,6 +99,8 @@ class Pages {
   /// list; with an empty list for all. `host`: see host_of(). `forwarded_host`: the X-Forwarded-Host header of a trusted
   /// proxy. Proxies often put another name into Host.
   bool allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const;
+  /// True for the origins on the list, except `null`, which any site can have in a sandboxed frame.
+  bool may_send_credentials(std::string_view origin) const;
   /// True for the pages of the server itself.
   bool is_own(std::string_view origin, std::string_view host, std::string_view forwarded_host) const;
 

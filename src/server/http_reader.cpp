@@ -9,6 +9,7 @@
 #include <websocketpp/http/constants.hpp>
 
 #include "base/text.h"
+#include "inkmesh/problem_codes.h"
 #include "server/http.h"
 #include "server/http_syntax.h"
 #include "server/limits.h"
@@ -204,6 +205,7 @@ HttpReader::State HttpReader::parse_head() {
   if (!is_target(request_.get_uri(), request_.get_method())) {
     return refuse(400, "the request's address must begin with a slash");
   }
+  if (routes_ != nullptr) route_ = &find_route(*routes_, request_.get_method(), request_.get_uri());
   return begin_body(names.lengths > 0, names.codings > 0);
 }
 
@@ -215,7 +217,7 @@ HttpReader::State HttpReader::begin_body(bool has_length, bool has_coding) {
     return refuse(400, "Content-Length must be a whole number");
   }
   const auto parsed = std::from_chars(length.data(), length.data() + length.size(), body_left_);
-  const std::size_t bytes_max = body_limit(path_of(request_.get_uri()), document_bytes_max_).bytes;
+  const std::size_t bytes_max = body_limit().bytes;
   if (parsed.ec == std::errc::result_out_of_range || body_left_ > bytes_max) return refuse_long_body();
   if (has_coding) {
     // After a refusal so much is read and dropped, because many clients read the answer only when they have sent everything.
@@ -244,10 +246,13 @@ HttpReader::State HttpReader::begin_body(bool has_length, bool has_coding) {
   return state_ = State::body;
 }
 
+SizeLimit HttpReader::body_limit() const {
+  const SizeLimit& size = route_->body.size;
+  return {size.bytes != 0 ? size.bytes : document_bytes_max_, size.name};
+}
+
 HttpReader::State HttpReader::refuse_long_body() {
-  const std::string_view path = path_of(request_.get_uri());
-  const char* const advice = is_document_path(path) ? ": send it as several smaller updates, or raise the limit" : "";
-  return refuse(413, over_limit("the body", body_limit(path, document_bytes_max_)) + advice);
+  return refuse(413, over_limit("the body", body_limit()) + route_->body.advice);
 }
 
 HttpReader::State HttpReader::refuse(int status, std::string reason) {
@@ -256,9 +261,15 @@ HttpReader::State HttpReader::refuse(int status, std::string reason) {
   return state_ = State::refused;
 }
 
+HttpResponse HttpReader::refusal() const {
+  return status_ == 413 ? http_refusal(status_, ProblemCode::body_too_large, reason_) : http_error(status_, reason_);
+}
+
 HttpReader::State HttpReader::next() {
   const std::string after = std::exchange(rest_, {});
-  document_bytes_max_ = std::exchange(*this, HttpReader()).document_bytes_max_;
+  const HttpReader former = std::exchange(*this, HttpReader());
+  routes_ = former.routes_;
+  document_bytes_max_ = former.document_bytes_max_;
   return read(after);
 }
 

@@ -11,6 +11,8 @@
 
 #include "inkmesh/config.h"
 #include "server/chunked_body.h"
+#include "server/refusal_texts.h"
+#include "server/routes.h"
 
 namespace inkmesh::server {
 
@@ -25,9 +27,10 @@ class HttpReader {
     refused,   ///< the request is not valid. Its end is unknown, so the connection must close
   };
 
-  /// limits.document_message, for the requests whose head is not complete yet.
-  void set_document_bytes_max(std::size_t bytes) {
-    document_bytes_max_ = bytes;
+  /// For the requests whose head is not complete yet. `routes` must outlive the reader. `document_bytes_max`: limits.document_message.
+  void set_limits(const Routes& routes, std::size_t document_bytes_max) {
+    routes_ = &routes;
+    document_bytes_max_ = document_bytes_max;
   }
 
   State read(std::string_view bytes);
@@ -54,6 +57,10 @@ class HttpReader {
   const Request& request() const {
     return request_;
   }
+  /// kNoRoute until a valid head is complete.
+  const Route& route() const {
+    return *route_;
+  }
   /// The missing bytes of the body, also of one that is refused for its length or its form. An estimate for a chunked body.
   std::size_t body_left() const {
     return body_left_;
@@ -77,6 +84,8 @@ class HttpReader {
   const std::string& reason() const {
     return reason_;
   }
+  /// State::refused: both as the node's answer.
+  HttpResponse refusal() const;
 
  private:
   /// A part of `head_`.
@@ -96,8 +105,11 @@ class HttpReader {
   State begin_body(bool has_length, bool has_coding);
   void read_chunks(std::string_view& bytes);
   State refuse_long_body();
+  SizeLimit body_limit() const;
   State refuse(int status, std::string reason);
 
+  const Routes* routes_ = nullptr;
+  const Route* route_ = &kNoRoute;
   std::size_t document_bytes_max_ = LimitSettings().document_message_bytes;
   State state_ = State::head;
   std::string head_;

@@ -25,29 +25,27 @@ bool has_same_effect(std::string_view method, std::string_view other) {
 }
 
 /// The header with a condition that could forbid this write. Null: there is none.
-const char* open_condition(const HttpReader::Request& request) {
-  const std::string_view path = path_of(request.get_uri());
+const char* open_condition(const HttpReader::Request& request, const Route& route) {
   const bool deletes = request.get_method() == "DELETE";
-  // A file's name determines its bytes, so storing it overwrites nothing.
-  if (is_file_path(path)) return nullptr;
+  if (route.has(kNamedByContent)) return nullptr;
   for (const char* name : {"If-Match", "If-Unmodified-Since"}) {
     const std::string& value = request.get_header(name);
     // `*` is how many clients say "any version". An empty value may come from an unset variable, which must not widen a deletion.
     if (value.empty() ? deletes && request.get_headers().count(name) != 0 : value != "*") return name;
   }
-  // Only documents have an ETag. A stroke or a revocation that exists already is not stored again.
+  // A stroke or a revocation that exists already is not stored again.
   const std::string& tags = request.get_header("If-None-Match");
-  return (is_document_path(path) ? !tags.empty() : deletes && tags == "*") ? "If-None-Match" : nullptr;
+  return (route.has(kHasVersions) ? !tags.empty() : deletes && tags == "*") ? "If-None-Match" : nullptr;
 }
 
 }  // namespace
 
-std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& request) {
+std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& request, const Route& route) {
   const std::string& method = request.get_header("X-HTTP-Method-Override");
   if (!method.empty() && !has_same_effect(method, request.get_method()))
     return http_error(400, "X-HTTP-Method-Override is not supported: send the request with that method");
   const char* const name =
-      is_get_or_head(request) || request.get_method() == "OPTIONS" ? nullptr : open_condition(request);
+      is_get_or_head(request) || request.get_method() == "OPTIONS" ? nullptr : open_condition(request, route);
   if (name == nullptr) return std::nullopt;
   // Not 412, which would tell the caller that the resource exists, or that reading it again will help.
   return http_error(400, std::string(name) +

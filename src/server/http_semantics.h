@@ -11,7 +11,7 @@
 namespace inkmesh::server {
 
 /// The error for a request with a header that would change its effect, and that no route can honour.
-std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& request);
+std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& request, const Route& route);
 
 /// Turns the response to a successful read into 412 or 304 if the request's conditions say so (section 13.2.2).
 void apply_conditions(const HttpReader::Request& request, HttpResponse& response);

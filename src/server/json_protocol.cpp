@@ -89,7 +89,7 @@ class JsonProtocol : public ClientProtocol {
 
 }  // namespace
 
-const Endpoint kJsonEndpoint = {
-    "/ws", "inkmesh.v1", false, "text frames with JSON", kCursorRequestBytesMax, make_protocol<JsonProtocol>};
+const Endpoint kJsonEndpoint = {"inkmesh.v1", false, "text frames with JSON", kCursorRequestBytesMax,
+                                make_protocol<JsonProtocol>};
 
 }  // namespace inkmesh::server

@@ -35,8 +35,8 @@ constexpr MonotonicMs kCloseMs = 3'000;            ///< for unsent frames to lea
 constexpr MonotonicMs kLastInputMs = 300'000;      ///< for the node to handle what a client sent before it went away
 
 // Event streams. The times are well below the 15 s after which the shipped nginx.conf gives up on a silent response.
-constexpr MonotonicMs kCommentMs = 8'000;                    ///< between two comments
-constexpr std::uint32_t kPollMs = 8'000;                     ///< the longest time of a long poll
+constexpr MonotonicMs kCommentMs = 4'000;  ///< between two comments. httpx gives up after 5 s by default
+constexpr std::uint32_t kPollMs = 8'000;   ///< the longest time of a long poll
 constexpr std::size_t kPollBytesMax = std::size_t{1} << 20;  ///< a long poll ends once it has so much
 
 /// How often a connection without a token is checked for its deadline.

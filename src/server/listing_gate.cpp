@@ -40,11 +40,6 @@ bool names_this_machine(const ListingCaller& caller) {
 
 }  // namespace
 
-bool is_listing_path(std::string_view path) {
-  return path == "/changes" || path == "/channels" || path == "/documents" || path == "/connections" ||
-         path == "/backup";
-}
-
 const char* refusal_of_listing(const ListingCaller& caller) {
   if (is_from_other_page(caller)) return "the cluster has no auth, so pages of other origins may not list its drawings";
   const bool is_local =

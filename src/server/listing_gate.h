@@ -9,9 +9,6 @@
 
 namespace inkmesh::server {
 
-/// True for the paths whose answers have the names of other people's drawings.
-bool is_listing_path(std::string_view path);
-
 /// Where a request comes from.
 struct ListingCaller {
   bool is_at_admin_address = false;

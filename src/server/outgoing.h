@@ -30,7 +30,7 @@ struct Outgoing {
   std::uint32_t messages = 1;          ///< number of frames
   std::uint32_t mistakes = 0;          ///< number of frames that refuse what a correct client does not send
   ConnKind kind = ConnKind::text;      ///< the frames are for those of `to` that are of this kind
-  EventKind event = EventKind::other;  ///< for ConnKind::stream
+  EventKind event = EventKind::other;  ///< for streams
   std::shared_ptr<CompressedFrames> compressed = {};  ///< set by the server, if the frames are long enough
 };
 

@@ -2,8 +2,16 @@
 
 #include "base/size_text.h"
 #include "base/utf8.h"
+#include "inkmesh/problem_codes.h"
+#include "server/http.h"
 
 namespace inkmesh::server {
+
+HttpResponse http_refusal(int status, ProblemCode problem, std::string_view message) {
+  HttpResponse response = http_error(status, message);
+  response.body = error_json(status, message, name_of(problem));
+  return response;
+}
 
 std::string close_reason_of(std::string_view text) {
   std::string reason;

@@ -5,7 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "inkmesh/problem.h"
+
 namespace inkmesh::server {
+
+struct HttpResponse;
+
+/// An HTTP error whose field `problem` tells it from others with the same status, so that no caller has to read the message.
+HttpResponse http_refusal(int status, ProblemCode problem, std::string_view message);
 
 /// A control frame has 125 bytes, of which the close code takes 2.
 constexpr std::size_t kCloseReasonBytesMax = 123;

@@ -304,6 +304,11 @@ void Server::set_free_memory(std::uint64_t bytes, bool is_short) {
   shared_->memory_short.store(is_short, std::memory_order_relaxed);
 }
 
+void Server::set_backlog(bool has_backlog) {
+  for (const auto& worker : workers_)
+    worker->call([has_backlog](Shard& shard) { shard.set_backlog(has_backlog); });
+}
+
 void Server::set_may_be_behind(bool may_be_behind) {
   shared_->may_be_behind.store(may_be_behind, std::memory_order_relaxed);
 }
@@ -324,7 +329,7 @@ void Server::send(std::vector<Outgoing>&& frames) {
     const bool long_enough = one.frames->size() >= kCompressedBytesMin * one.messages;
     // Only binary messages are sent in fragments.
     const bool has_long_parts = long_enough || (one.kind == ConnKind::binary && has_fragments(*one.frames));
-    if (has_long_parts && one.kind != ConnKind::stream) one.compressed = std::make_shared<CompressedFrames>(one.frames);
+    if (has_long_parts && !is_stream(one.kind)) one.compressed = std::make_shared<CompressedFrames>(one.frames);
     for (unsigned i = shard_of(one.to->front()); i <= shard_of(one.to->back()); ++i)
       shards |= std::uint64_t{1} << (i % kShardsMax);
   }

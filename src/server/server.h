@@ -18,8 +18,9 @@
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
 #include "server/client_requests.h"
-#include "server/document_needs.h"
+#include "server/http_messages.h"
 #include "server/outgoing.h"
+#include "server/routes.h"
 #include "server/server_stats.h"
 
 namespace asio {
@@ -45,9 +46,8 @@ class ClientProtocol;
 struct ServerSettings;
 struct ServerSink;
 
-/// A way to connect by WebSocket. Each kind of client has a file that declares one, such as json_protocol.cpp.
+/// A way to connect by WebSocket. Each kind of client has a file that declares one, such as json_protocol.cpp, and a route.
 struct Endpoint {
-  const char* path;               ///< "/ws". One that ends in `*` is for all that begin so
   const char* subprotocol;        ///< the one that clients may ask for
   bool binary;                    ///< messages are binary frames, in both directions. Otherwise they are text frames
   const char* form;               ///< of messages, for people: "text frames with JSON"
@@ -60,74 +60,17 @@ struct Endpoint {
 };
 
 extern const Endpoint kJsonEndpoint;
-extern const Endpoint kYjsEndpoint;
-extern const Endpoint kHocuspocusEndpoint;
 
 struct ServerSettings : ServerPolicy {
   NodeId node;
   Address listen;
-  /// Only for /healthz, /readyz, /status, /metrics and /verify, without tokens and without TLS. Without `auth` also for listings.
+  /// Serves only the routes that say so, without tokens and without TLS.
   std::optional<Address> admin;
   /// Threads, 1 to 64. Each has its own io_context, acceptor and connections. 0: the caller's io_context serves all.
   unsigned shards = 1;
-  std::vector<Endpoint> endpoints = {kJsonEndpoint, kYjsEndpoint, kHocuspocusEndpoint};
+  Routes routes;
   /// A message that waits longer for its compression is sent as it is: the processor is short.
   std::uint32_t compression_wait_ms = 20;
-};
-
-struct HttpResponse {
-  int status = 200;
-  std::string content_type = "application/json";
-  std::string body;
-  std::vector<std::pair<std::string, std::string>> headers;
-  /// False if the route has found that If-None-Match must not apply, as for a document of which other nodes may have more.
-  bool may_become_304 = true;
-};
-
-/// A client's request over HTTP, or the answer that refuses it.
-template <typename Request>
-using Asked = std::variant<HttpResponse, Request>;
-
-/// A request that the node answers: the API, /status, /metrics, /readyz. (The server itself answers /healthz and
-/// files.)
-struct HttpRequest {
-  ConnId conn = 0;
-  std::string method;
-  std::string target;  ///< path and query as received
-  std::string body;
-  access::Access access = {nullptr, std::make_shared<const Rights>()};  ///< nothing, until the server has set it
-  std::string content_type = {};
-  std::uint64_t share = 0;  ///< see ConnOpened
-  std::string if_none_match = {};
-  /// It may ask for the names of all drawings: it has `admin` on `*`, or has passed listing_gate.h on a cluster without `auth`.
-  bool may_list = false;
-  /// Null without `auth`, and at the admin address.
-  std::shared_ptr<const access::TokenChecker> tokens = {};
-  std::int64_t now_s = 0;         ///< when the request was complete, in seconds since 1970
-  std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
-  std::string last_event_id = {};
-
-  /// For a client without the right to it.
-  HttpResponse denied(std::string_view what, std::string_view on) const;
-  /// For a request whose contents the core cannot take.
-  static HttpResponse malformed(const char* fault);
-
-  /// `read()` returns an Asked<Request>, and is called only if the client has the right to such a request on the channel.
-  /// The client also needs the right on the channel that the request then names.
-  /// `Kept`: the request's type, or Event.
-  template <typename Kept, typename Read>
-  Asked<Allowed<Kept>> allow(const Channel& channel, const Read& read) const {
-    using Request = std::variant_alternative_t<1, decltype(read())>;
-    constexpr const Needs<Request>& needed = needs<Request>;
-    if (!access.may(needed.right, channel)) return denied(verb_of(needed.right), channel);
-    Asked<Request> asked = read();
-    if (auto* refusal = std::get_if<HttpResponse>(&asked)) return std::move(*refusal);
-    auto& request = std::get<Request>(asked);
-    const Channel& named = channel_in(request);
-    if (!access.may(needed.right, named)) return denied(verb_of(needed.right), named);
-    if (const char* fault = needed.fault(request)) return malformed(fault);
-    return Allowed<Kept>(std::move(request));
-  }
 };
 
 /// News of a client's connection.
@@ -152,9 +95,8 @@ struct ServerSink {
   /// The node answers with Server::answer() or follow(). False: the node is too busy, and the server answers 503. So it does after
   /// 10 s without an answer, and drops a later one.
   std::function<bool(HttpRequest&&)> http;
-  /// A request for an open document, also the first one, which opens it. False: the node is too busy. Then the server closes the
-  /// connection, and the client comes back.
-  std::function<bool(Allowed<DocumentRequest>&&)> document;
+  /// A client's request for a service, and an estimate of its memory. False: the node is too busy.
+  std::function<bool(ServiceRequest&&, std::size_t bytes)> service;
 };
 
 /// Finds the response for a path ("/index.html") in memory. The caller owns it, and it outlives the server. `gzip`: the client
@@ -210,8 +152,11 @@ class Server {
   /// several connections get no more, and unfinished requests are not waited for as long. Any thread.
   void set_free_memory(std::uint64_t bytes, bool is_short);
 
+  /// While the cluster has a backlog, addresses that send much are read slowly: see base/throttle.h. On the same threads as send().
+  void set_backlog(bool has_backlog);
+
   /// The node may lack strokes that others have. A Yjs client then sends all that the node lacks, which may be too large now and not
-  /// later. So it gets some retries, see oversize_retries.h. Any thread.
+  /// later. So it gets some retries, see services/rooms/oversize_retries.h. Any thread.
   void set_may_be_behind(bool may_be_behind);
 
   /// From now on new WebSocket handshakes and event streams get HTTP 503 with this reason. Other requests are served, and open connections

@@ -62,8 +62,10 @@ Shard::Shard(unsigned index, ServerShared& shared, asio::io_context& io, Accepto
   // The first call stores the byte order in a static variable without a lock: it must happen before other threads call.
   static_cast<void>(websocketpp::lib::net::_htonll(1));
   apply(shared.settings);
-  for (const Endpoint& endpoint : shared.settings.endpoints)
-    protocols_.push_back(endpoint.protocol(endpoint, shared.settings, shared.sink));
+  for (const Route& route : shared.settings.routes) {
+    if (const Endpoint* const endpoint = route.endpoint())
+      protocols_.push_back(endpoint->protocol(*endpoint, shared.settings, shared.sink));
+  }
   endpoint_.set_user_agent("inkmesh");
   for (auto& [door, acceptor] : acceptors) {
     listeners_.push_back(std::make_unique<Listener>(io, door, std::move(acceptor)));
@@ -100,8 +102,12 @@ bool Shard::serve_next() {
   if (queue_.empty()) return false;
   const std::uint64_t began_us = monotonic_us();
   auto& next = static_cast<Connection&>(queue_.take());
-  const auto keep = next.get_shared();
   served_ = next.id();
+  if (!throttle_.allows(next.share(), began_us / 1000)) {
+    throttled_.insert(&next);
+    return true;
+  }
+  const auto keep = next.get_shared();
   next.handle_received(began_us / 1000);
   if (!queue_.empty()) charge_served(monotonic_us() - began_us);
   return true;
@@ -114,13 +120,26 @@ void Shard::charge_served(std::uint64_t us) {
   if (Connection* connection = find(served_)) queue_.charge(*connection, std::min(us, kChargeUsMax));
 }
 
+void Shard::set_backlog(bool has_backlog) {
+  throttle_.set_on(has_backlog && !draining_);
+  release_throttled(monotonic_ms());
+}
+
+void Shard::release_throttled(MonotonicMs now_ms) {
+  for (auto next = throttled_.begin(); next != throttled_.end();) {
+    const bool is_allowed = throttle_.allows((*next)->share(), now_ms);
+    if (is_allowed) queue_.add(**next);
+    next = is_allowed ? throttled_.erase(next) : std::next(next);
+  }
+}
+
 void Shard::send(const std::vector<Outgoing>& frames) {
   for (const Outgoing& one : frames) {
     const bool crowd = is_crowd(one);
     std::optional<SharedBytes> form;  // for those that read compressed frames; null while it is being made
     for (Connection* connection : find_all(one.to, one.kind)) {
       if (connection == nullptr) continue;
-      if (one.kind == ConnKind::stream) {
+      if (is_stream(one.kind)) {
         connection->send_events(one, crowd);
         continue;
       }
@@ -169,16 +188,17 @@ Connection* Shard::find(ConnId conn) {
   return found == nullptr ? nullptr : found->get();
 }
 
-ClientProtocol* Shard::protocol_at(std::string_view path) const {
+ClientProtocol* Shard::protocol_of(const Route& route) const {
   const auto found = std::find_if(protocols_.begin(), protocols_.end(),
-                                  [path](const auto& protocol) { return matches(protocol->endpoint().path, path); });
+                                  [&route](const auto& protocol) { return &protocol->endpoint() == route.endpoint(); });
   return found == protocols_.end() ? nullptr : found->get();
 }
 
 std::string Shard::paths() const {
   std::string paths;
-  for (const auto& protocol : protocols_)
-    paths.append(paths.empty() ? "" : " or ").append(protocol->endpoint().path);
+  for (const Route& route : shared_.settings.routes) {
+    if (route.endpoint() != nullptr) paths.append(paths.empty() ? "" : " or ").append(route.pattern);
+  }
   return paths;
 }
 
@@ -402,6 +422,7 @@ void Shard::on_tick() {
     if (Connection* connection = find(conn)) connection->check_deadlines(tick, now_ms);
   });
   apply_revocations(now_ms);
+  release_throttled(now_ms);
   if (!draining_) return;
   for (const auto& connection : all_connections())
     connection->stop_if_read();
@@ -426,6 +447,7 @@ std::vector<std::shared_ptr<Connection>> Shard::all_connections() const {
 void Shard::drain(std::uint32_t grace_ms, std::uint32_t retry_ms, std::function<void()> finished) {
   draining_ = true;
   finished_ = std::move(finished);
+  set_backlog(false);
   asio::error_code ignored;
   for (const auto& listener : listeners_) {
     listener->acceptor.close(ignored);
@@ -469,6 +491,7 @@ void Shard::remove(Connection& connection) {
   }
   found_.fill({});
   queue_.leave(connection);
+  throttled_.erase(&connection);
   connections_.erase(number_of(connection.id()));
   finish_if_drained();
 }

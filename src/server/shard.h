@@ -20,6 +20,7 @@
 #include <asio/steady_timer.hpp>
 
 #include "base/byte_shares.h"
+#include "base/throttle.h"
 #include "model/split_map.h"
 #include "server/client_protocol.h"
 #include "server/compression.h"
@@ -116,6 +117,7 @@ class Shard {
   bool clients_wait() const {
     return !queue_.empty();
   }
+  void set_backlog(bool has_backlog);
   void send(const std::vector<Outgoing>& frames);
   void answer(ConnId conn, HttpResponse&& response);
   void follow(FollowEvents&& request);
@@ -147,6 +149,8 @@ class Shard {
     std::vector<Connection*> connections;
   };
 
+  void release_throttled(MonotonicMs now_ms);
+
   void accept_next(Listener& listener);
   void on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket);
   void admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket);
@@ -159,8 +163,8 @@ class Shard {
 
   Connection* find(ConnId conn);
   const std::vector<Connection*>& find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind);
-  /// Null: there is no endpoint at that path.
-  ClientProtocol* protocol_at(std::string_view path) const;
+  /// Null: the route is no WebSocket.
+  ClientProtocol* protocol_of(const Route& route) const;
   /// Of all endpoints, for people: "/ws".
   std::string paths() const;
   std::vector<std::shared_ptr<Connection>> all_connections() const;
@@ -211,6 +215,8 @@ class Shard {
   SplitMap<ConnId, std::shared_ptr<Connection>> connections_;  // seeded, because clients decide which ids stay
   FairQueue queue_{kServeCreditUs};  // connections with received bytes, by the time that they have used in us
   ConnId served_ = 0;                // by the last serve_next()
+  Throttle throttle_;
+  std::set<Connection*> throttled_;                       // with received bytes, and not in queue_
   std::map<std::uint64_t, std::set<ConnId>> handshakes_;  // unfinished ones by share, each the oldest first
   ConnId last_conn_ = 0;
   Inflater inflater_;

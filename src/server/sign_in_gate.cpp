@@ -41,10 +41,6 @@ bool wants_to_stay(std::string_view target) {
 
 }  // namespace
 
-bool is_before_sign_in(std::string_view path) {
-  return path == kSignInPath || path == "/sign-out" || path == "/access";
-}
-
 std::optional<HttpResponse> front_door(std::string_view method, std::string_view target) {
   if ((method != "GET" && method != "HEAD") || path_of(target) != "/" || !parameter_of(target, "board").empty())
     return std::nullopt;
@@ -58,8 +54,9 @@ std::variant<HttpResponse, std::string> vouched_user(const SignInCaller& caller,
   if (caller.has_proxy_header)
     return http_error(403, "a proxy that passes connections on unread cannot vouch for a header");
   // A proxy may not recognize another spelling as the path that it guards, and then passes the client's own header on.
-  if (!starts_with(caller.head, "POST " + std::string(kSignInPath) + " HTTP/"))
-    return http_error(400, "the address must be exactly /sign-in, without a query or escapes");
+  const std::string path(caller.path);
+  if (!starts_with(caller.head, "POST " + path + " HTTP/"))
+    return http_error(400, "the address must be exactly " + path + ", without a query or escapes");
   if (is_from_other_site(caller)) return http_error(403, "pages of other sites may not sign people in");
   const std::vector<std::string_view> users = header_values(caller.head, user_header);
   if (users.size() > 1)

@@ -143,7 +143,7 @@ std::string replace_with_copy(const LmdbSettings& settings, FileSize size, const
 }
 
 /// Null if data.mdb is damaged.
-std::unique_ptr<Store> open_unless_damaged(const LmdbSettings& settings) {
+std::unique_ptr<TableStore> open_unless_damaged(const LmdbSettings& settings) {
   if (is_marked_damaged(settings.path)) return nullptr;
   try {
     return open_lmdb_store(settings);
@@ -176,7 +176,7 @@ OpenedStore open_repaired_store(const LmdbSettings& settings, const ContinueRewr
         "run it again.");
   }
   OpenedStore opened;
-  std::unique_ptr<Store> lmdb = open_unless_damaged(settings);
+  std::unique_ptr<TableStore> lmdb = open_unless_damaged(settings);
   if (lmdb == nullptr) {
     repair_file(settings, go_on);
     opened.is_repaired = true;

@@ -1,5 +1,5 @@
 // Repairs a damaged data.mdb before the store is used: all intact records are copied into a new file, which then replaces it. Deleted
-// bytes are removed while the store is in use (Store::rewrite()). docs/internals/storage_format.md describes both.
+// bytes are removed while the store is in use (DiskStore::rewrite()). docs/internals/storage_format.md describes both.
 #pragma once
 
 #include <memory>

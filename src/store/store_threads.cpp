@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <stdexcept>
 #include <utility>
 
 #include "base/clock.h"
@@ -44,7 +45,7 @@ std::size_t bytes_of(const Repair& repair) {
 
 }  // namespace
 
-StoreThreads::StoreThreads(Store& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer,
+StoreThreads::StoreThreads(DiskStore& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer,
                            Fatal fatal)
     : store_(store),
       answer_(std::move(answer)),
@@ -80,7 +81,7 @@ void StoreThreads::submit(Repair&& repair) {
 }
 
 void StoreThreads::submit(MetaEntry&& entry) {
-  {
+  if (!entry.may_wait) {
     const MutexLock lock(stats_mutex_);
     ++stats_.meta.submitted;
   }
@@ -105,7 +106,8 @@ void StoreThreads::submit(Erase&& erase) {
 
 void StoreThreads::submit(AskIndex&& ask) {
   const auto* const channels = std::get_if<LookUp>(&ask.query);
-  const bool writes = std::holds_alternative<PutToRest>(ask.query) || std::holds_alternative<GiveAway>(ask.query);
+  const bool writes = std::holds_alternative<PutToRest>(ask.query) || std::holds_alternative<GiveAway>(ask.query) ||
+                      std::holds_alternative<AddToHistory>(ask.query);
   // The filter takes long, and nobody waits for compactions soon after a start.
   const bool is_long = std::holds_alternative<FilterDrawings>(ask.query);
   Queue& of_reads = channels != nullptr && channels->is_urgent ? look_ups_ : surveys_;
@@ -177,6 +179,7 @@ void StoreThreads::write_loop() {
       if (fatal_error_.empty()) check_fill();
     }
     if (fatal_error_.empty()) write_meta();
+    if (fatal_error_.empty()) write_deferred_meta();
   } catch (const std::exception& error) {
     fatal_error_ = error.what();
   }
@@ -228,9 +231,13 @@ void StoreThreads::commit(std::vector<Write>& group) {
   } else if (std::holds_alternative<MetaEntry>(first.request)) {
     for (Write& write : group) {
       auto& entry = std::get<MetaEntry>(write.request);
-      unwritten_meta_[entry.name] = std::move(entry.value);
+      if (!entry.may_wait) ++meta_taken_;
+      if (entry.may_wait && unwritten_meta_.count(entry.name) == 0) {
+        meta_writer_.defer(std::move(entry));
+      } else {
+        unwritten_meta_[entry.name] = std::move(entry.value);
+      }
     }
-    meta_taken_ += group.size();
     write_meta();
   } else {
     commit_appends(group);
@@ -239,11 +246,7 @@ void StoreThreads::commit(std::vector<Write>& group) {
 
 WriteOutcome StoreThreads::write_meta() {
   if (unwritten_meta_.empty()) return {};
-  std::vector<MetaEntry> entries;
-  entries.reserve(unwritten_meta_.size());
-  for (const auto& [name, value] : unwritten_meta_)
-    entries.push_back({name, value});
-  WriteOutcome outcome = timed(0, [&] { return store_.put_meta(entries); });
+  WriteOutcome outcome = timed(0, [this] { return meta_writer_.write(unwritten_meta_); });
   if (outcome.result != WriteResult::ok) return outcome;
   unwritten_meta_.clear();
   const MutexLock lock(stats_mutex_);
@@ -332,11 +335,19 @@ void StoreThreads::watch_files() {
     return watcher_.sleep(lock, kFileCheckInterval);
   };
   try {
-    while (pause())
+    while (pause()) {
       store_.check_files();
+      write_deferred_meta();
+    }
   } catch (const std::exception& error) {
     end_by_reader(error.what());
   }
+}
+
+/// Any thread. A full store gets the entries at a later call.
+void StoreThreads::write_deferred_meta() {
+  const WriteOutcome outcome = meta_writer_.write();
+  if (outcome.result == WriteResult::fatal) throw std::runtime_error(outcome.detail);
 }
 
 // ---- the reader -----------------------------------------------------------------------------------------------------

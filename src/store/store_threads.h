@@ -1,5 +1,6 @@
-// The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), one that watches the files, and
-// two for the index: one answers what clients wait for, the other one all else. Writes that arrive during a commit share the next one.
+// The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), one that watches the files and
+// stores the MetaEntries that may wait, and two for the index: one answers what clients wait for, the other one all else.
+// Writes that arrive during a commit share the next one.
 #pragma once
 
 #include <chrono>
@@ -7,7 +8,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -20,12 +20,13 @@
 #include "inkmesh/event.h"
 #include "model/withholding_reader.h"
 #include "store/commit_schedule.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
+#include "store/meta_writer.h"
 #include "store/verifier.h"
 
 namespace inkmesh::store {
 
-/// MetaEntries since the start of the process. They are flushed in the order in which they were submitted.
+/// MetaEntries since the start of the process, without those that may wait. They are flushed in the order in which they were submitted.
 struct MetaCounts {
   std::uint64_t submitted = 0;
   std::uint64_t flushed = 0;
@@ -50,7 +51,7 @@ class StoreThreads {
   using Fatal = std::function<void(const std::string& reason)>;
 
   /// `store` must outlive the object. With Durability::async a group is committed every `commit_interval_ms`.
-  StoreThreads(Store& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer, Fatal fatal);
+  StoreThreads(DiskStore& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer, Fatal fatal);
   /// Commits and answers all requests that wait, then joins the threads.
   ~StoreThreads();
   StoreThreads(const StoreThreads&) = delete;
@@ -120,6 +121,7 @@ class StoreThreads {
   void check_fill();
 
   void watch_files();
+  void write_deferred_meta();
 
   // The threads with a Queue.
   void answer_loop(Queue& queue);
@@ -127,9 +129,10 @@ class StoreThreads {
   static std::optional<Query> next_query(Queue& queue);
   Event look_up(const Query& query);
 
-  Store& store_;
+  DiskStore& store_;
   const Answer answer_;
   const Fatal fatal_;
+  MetaWriter meta_writer_{store_};
 
   mutable Mutex write_mutex_;
   std::deque<Write> writes_ GUARDED_BY(write_mutex_);
@@ -148,7 +151,7 @@ class StoreThreads {
 
   // The writer's thread only.
   /// The latest value of each MetaEntry for which the store has had no room. No later append is stored before them.
-  std::map<std::string, std::string> unwritten_meta_;
+  MetaWriter::Entries unwritten_meta_;
   std::vector<const Append*> appends_;  ///< of the running commit; a member, so that its memory is reused
   std::uint64_t meta_taken_ = 0;        ///< MetaEntries that have left writes_
   std::optional<Failure> failure_;      ///< appends up to its generation fail

@@ -49,7 +49,7 @@ std::string from_hex(const std::string& hex) {
 
 }  // namespace
 
-Verifier::Verifier(Store& store, Found found, Failed failed)
+Verifier::Verifier(DiskStore& store, Found found, Failed failed)
     : store_(store), found_(std::move(found)), failed_(std::move(failed)) {
   load();
   worker_.start([this] { run(); });

@@ -10,7 +10,7 @@
 #include "base/mutex.h"
 #include "base/worker.h"
 #include "inkmesh/event.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 
 namespace inkmesh::store {
 
@@ -22,7 +22,7 @@ class Verifier {
 
   /// `store` must outlive the object. `failed`: the store can no longer be trusted, and the check has ended.
   /// Destroying the object ends the check, and the next process continues it.
-  Verifier(Store& store, Found found, Failed failed);
+  Verifier(DiskStore& store, Found found, Failed failed);
 
   /// See StoreThreads.
   void verify();
@@ -39,7 +39,7 @@ class Verifier {
   void begin_pass(bool asked) REQUIRES(mutex_);
   void add(std::uint64_t pass, const Checked& part);
 
-  Store& store_;
+  DiskStore& store_;
   const Found found_;
   const Failed failed_;
 

@@ -1,6 +1,7 @@
 // The fields of the questions and answers of a backup and of a merge, for survey_fields.h.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -151,6 +152,38 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Receipts& m) {
   auto& [refusal, logs, unresolved_loss_us] = m;
   ar(EnumByte{refusal, Receipts::Refusal::full}, List{logs, 4 * kCountBytesMin, kEntriesMax},
      Number{unresolved_loss_us});
+}
+
+// ---- histories ------------------------------------------------------------------------------------------------------
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const AgedStroke& m) {
+  const auto& [stroke, age_minutes] = m;
+  ar(StrokeRun{{stroke}});
+  ar.varint(age_minutes);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, AgedStroke& m) {
+  auto& [stroke, age_minutes] = m;
+  StrokeRun run;
+  ar(run, Number{age_minutes});
+  stroke = run.strokes.front();
+  if (run.repair || run.strokes.size() != 1 || stroke->gap != nullptr) throw Malformed("a run that no history has");
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryGiven& m) {
+  auto& [strokes, is_from_folder] = m;
+  ar(List{strokes, kNameBytesMin + kOriginBytesMin, kHistoryPageStrokes}, is_from_folder);
+  if constexpr (Archive::is_loading::value) {
+    const auto is_of_other = [&m](const AgedStroke& aged) { return aged.stroke->channel != m.channel(); };
+    if (strokes.empty() || std::any_of(strokes.begin(), strokes.end(), is_of_other))
+      throw Malformed("a history that is not of one channel");
+  }
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryReceipt& m) {
+  auto& [state, homes] = m;
+  ar(EnumByte{state, HistoryReceipt::State::unsteady}, NameList{homes, valid_node_id, kEntriesMax});
 }
 
 }  // namespace inkmesh::wire

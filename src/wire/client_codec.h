@@ -36,8 +36,13 @@ using ParsedRequest = std::variant<SendError, ClientHello, Ping, TokenRenewal, S
 /// Parses one text message. Limits its depth, checks that it is UTF-8, and keeps `data` byte for byte.
 ParsedRequest parse_request(std::string_view text);
 
-/// The body of POST /channels/{channel}/strokes, as a Publish with its client.
+/// The body of POST /channels/{channel}/strokes, as a Publish with its client. Without both `client` and `op`, these stay empty and 0.
 std::variant<Publish, SendError> parse_http_publish(std::string_view channel, std::string_view body);
+/// The body of POST /channels/{channel}/signals. Without `client`, the signal's stays empty.
+std::variant<SignalSent, SendError> parse_http_signal(std::string_view channel, std::string_view body);
+
+/// The `before` of a page, as append() has written it. Nothing when it is not one.
+std::optional<PaintingPlace> parse_place(std::string_view text);
 
 /// A cursor as JSON, as in `?cursor=`. Nothing when it is not one.
 std::optional<Cursor> parse_cursor(std::string_view json);
@@ -73,6 +78,9 @@ void append(std::string& out, const SendPresenceChange&);
 void append(std::string& out, const Channel& channel, const Signal& signal);
 /// The page as GET /channels/{channel}/strokes answers it.
 void append(std::string& out, const HistoryPage&);
+
+/// Appends `{"type":"removed",…}`, by which a plain stream learns that the entry removes strokes.
+void append_removed(std::string& out, const Stroke& entry);
 
 /// Appends a cursor as JSON, which parse_cursor() reads.
 void append_cursor(std::string& out, const Cursor& cursor);

@@ -129,6 +129,12 @@ void put_removes(std::string& out, const RangeSet& removes) {
   put(out, "}");
 }
 
+void put_before(std::string& out, const std::optional<PaintingPlace>& before) {
+  if (!before) return;
+  if (before->is_start()) return put(out, R"(,"before":null)");
+  put(out, R"(,"before":")", before->ts, "-", before->seq, "-", before->origin, "\"");
+}
+
 /// The members that a stroke has alone and in a batch. `first`: the begin of a gap right before it; 0: there is none.
 void put_stroke_fields(std::string& out, const Stroke& stroke, Seq first = 0) {
   put(out, R"("origin":")", stroke.origin, "\"");
@@ -244,6 +250,7 @@ void append(std::string& out, const SendSubscribed& answer) {
   put(out, R"({"type":"subscribed","id":)", answer.id, R"(,"channel":")", answer.channel, R"(","mode":")",
       name_of(answer.mode), R"(","cursor":)");
   append_cursor(out, answer.cursor);
+  put_before(out, answer.before);
   put(out, "}");
 }
 
@@ -285,6 +292,7 @@ void append(std::string& out, const SendError& answer) {
   append_json_string(out, answer.message);
   if (answer.retry_ms > 0) put(out, R"(,"retry_ms":)", answer.retry_ms);
   if (!answer.channel.empty()) put(out, R"(,"channel":")", answer.channel, "\"");
+  if (answer.limit > 0) put(out, R"(,"limit":)", answer.limit);
   put(out, "}");
 }
 
@@ -320,10 +328,21 @@ void append(std::string& out, const HistoryPage& page) {
   make_room(out, bytes_of(page.strokes) + bytes_of(page.cursor));
   put(out, R"({"strokes":[)");
   put_strokes(out, page.strokes, 0, page.strokes.size());
-  put(out, R"(],"cursor":)");
-  append_cursor(out, page.cursor);
+  put(out, "]");
+  if (page.has_cursor) {
+    put(out, R"(,"cursor":)");
+    append_cursor(out, page.cursor);
+  }
   put(out, R"(,"more":)", boolean(page.more), R"(,"complete":)", boolean(page.complete));
-  put(out, R"(,"version":")", core::version_text(core::version_of(page.cursor)), R"("})");
+  if (page.has_cursor) put(out, R"(,"version":")", core::version_text(core::version_of(page.cursor)), "\"");
+  put_before(out, page.before);
+  put(out, "}");
+}
+
+void append_removed(std::string& out, const Stroke& entry) {
+  put(out, R"({"type":"removed")");
+  put_removes(out, *entry.removes);
+  put(out, "}");
 }
 
 std::string encode_stroke(const Stroke& stroke) {

@@ -54,12 +54,6 @@ Field field_of(std::string_view name) {
   return static_cast<Field>(i);
 }
 
-/// True for a number, and for digits in quotes.
-bool looks_like_number(const JsonSlice& value) {
-  if (value.kind != JsonKind::string) return value.kind == JsonKind::number;
-  return value.text.size() > 2 && value.text.find_first_not_of("0123456789", 1) == value.text.size() - 1;
-}
-
 /// The field with this key; `field_count`: unknown.
 Field field_of_key(std::string_view quoted) {
   const Field field = field_of(quoted.substr(1, quoted.size() - 2));
@@ -82,6 +76,16 @@ std::optional<std::string> text_of(const JsonSlice& slice) {
   if (slice.kind != JsonKind::string) return std::nullopt;
   if (const auto text = json_plain(slice.text)) return std::string(*text);
   return json_unescape(slice.text);
+}
+
+/// True for a list that has the name of a client.
+bool lists_a_client(const JsonSlice& slice) {
+  JsonScanner list(slice.text, static_cast<unsigned>(kDataDepthMax));
+  if (slice.kind != JsonKind::array || !list.begin_array()) return false;
+  for (JsonSlice element; list.next_element() && list.value(element);) {
+    if (valid_client(text_of(element).value_or(std::string()))) return true;
+  }
+  return false;
 }
 
 std::string json_fault(const JsonScanner& scanner) {
@@ -190,11 +194,14 @@ class Reader {
     const JsonSlice& value = slices_[field];
     if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") slices_[field] = {};
   }
+  void treat_null_as_absent(Field field) {
+    if (slices_[field].kind == JsonKind::null) slices_[field] = {};
+  }
   /// Up to release 0.3.0 a signal's `to` had no meaning, so a value that names no client, such as null or a point, is ignored.
   bool recipient(std::string& out) {
     const JsonSlice& value = slices_[signal_to];
-    if (value.kind == JsonKind::array && value.text[value.text.find_first_not_of(" \t\r\n", 1)] == '"')
-      return wrong(signal_to, "the name of one client, not a list");
+    // Ignoring it would send the signal to everybody.
+    if (lists_a_client(value)) return wrong(signal_to, "the name of one client, not a list");
     if (std::string text = text_of(value).value_or(std::string()); valid_client(text)) out = std::move(text);
     return true;
   }
@@ -240,14 +247,14 @@ class Reader {
     return fail(ErrorCode::bad_message, name(field) + " must be " + std::string(expected));
   }
 
-  bool number(Field field, std::uint64_t min, std::uint64_t& out, std::uint64_t max = kNumberMax) {
+  bool number(Field field, std::uint64_t min, std::uint64_t& out) {
     const auto value = has(field) ? whole_number(slices_[field]) : std::nullopt;
-    if (value && *value >= min && *value <= max) {
+    if (value && *value >= min) {
       out = *value;
       return true;
     }
     const std::string expected =
-        "a whole number from " + std::to_string(min) + " to " + std::to_string(max) + ", in digits only";
+        "a whole number from " + std::to_string(min) + " to " + std::to_string(kNumberMax) + ", in digits only";
     return required(field, expected) && wrong(field, expected);
   }
 
@@ -318,15 +325,11 @@ class Reader {
     if (static_cast<int>(has(cursor)) + static_cast<int>(has(since)) + static_cast<int>(from_now) > 1) {
       return fail(ErrorCode::bad_message, "only one of cursor, since and live can be given");
     }
-    // Up to 0.4.0 the field was ignored, so a program may use its name for something that is no count.
-    const bool has_last = has(last_strokes) && looks_like_number(slices_[last_strokes]);
-    if (has_last && (has(since) || from_now))
-      return fail(ErrorCode::bad_message, "only one of last, since and live can be given");
-    if (has_last && !has(cursor)) {
-      std::uint64_t count = 0;
-      if (!number(last_strokes, 0, count, kLastMax)) return false;
+    // Up to 0.4.0 `last` was ignored. So it belongs to the app unless it is a possible count, and no other field selects the start.
+    const auto count = has(last_strokes) ? whole_number(slices_[last_strokes]) : std::nullopt;
+    if (count && *count <= kLastMax && !has(cursor) && !has(since) && !from_now) {
       out.kind = StartAt::Kind::last;
-      out.last = static_cast<std::uint32_t>(count);
+      out.last = static_cast<std::uint32_t>(*count);
     }
     if (from_now) out.kind = StartAt::Kind::live;
     if (has(since)) {
@@ -386,9 +389,13 @@ bool read(Reader& in, DeleteChannel& out) {
   return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.deletes_everything();
 }
 
+bool read_signal(Reader& in, SignalSent& out) {
+  return in.any_json(data, out.signal.data) && (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) &&
+         in.recipient(out.to);
+}
+
 bool read(Reader& in, SignalSent& out) {
-  return in.channel_name(out.channel) && in.any_json(data, out.signal.data) &&
-         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) && in.recipient(out.to);
+  return in.channel_name(out.channel) && read_signal(in, out);
 }
 
 bool read(Reader& in, PresenceRequest& out) {
@@ -431,13 +438,41 @@ std::variant<Publish, SendError> parse_http_publish(std::string_view channel_nam
   if (in.good() && !valid_client_channel(channel_name)) {
     in.fail(ErrorCode::bad_channel, kChannelRule);
   }
-  if (in.good() && in.short_name(client, publish.client) && in.number(op, 1, publish.op) &&
+  in.treat_null_as_absent(client);
+  in.treat_null_as_absent(op);
+  const bool has_op = in.has(client) || in.has(op);
+  if (in.good() && (!has_op || (in.short_name(client, publish.client) && in.number(op, 1, publish.op))) &&
       in.flag(retry, publish.retry) && in.content(publish)) {
     return publish;
   }
   SendError error = in.take_error();
   error.id.reset();
   return error;
+}
+
+std::variant<SignalSent, SendError> parse_http_signal(std::string_view channel_name, std::string_view body) {
+  Reader in(body);
+  in.treat_null_as_absent(client);
+  in.treat_null_as_absent(signal_key);
+  SignalSent sent;
+  sent.channel = channel_name;
+  if (in.good() && !valid_client_channel(channel_name)) in.fail(ErrorCode::bad_channel, kChannelRule);
+  if (in.good() && (!in.has(client) || in.short_name(client, sent.signal.client)) && read_signal(in, sent)) return sent;
+  SendError error = in.take_error();
+  error.id.reset();
+  return error;
+}
+
+std::optional<PaintingPlace> parse_place(std::string_view text) {
+  PaintingPlace place;
+  for (std::uint64_t* const number : {&place.ts, &place.seq}) {
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    if (error != std::errc() || *number > kNumberMax + 1 || text.empty() || text.front() != '-') return std::nullopt;
+    text.remove_prefix(1);
+  }
+  place.origin = text;
+  return text.empty() || valid_origin(text) ? std::optional(std::move(place)) : std::nullopt;
 }
 
 std::optional<Cursor> parse_cursor(std::string_view json) {

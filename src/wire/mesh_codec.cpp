@@ -54,10 +54,11 @@
 //   fetch          := channel origin first:seq last:seq
 //   lacks_stroke, hash_wanted := channel origin number
 //   hash_found     := channel origin number hash:u64
+//   size_report    := channel bytes:number
+//   backlog_report := has_backlog:flag
 //   history_pull   := request:u64 channel cursor
 //   history_run    := request:u64 run
 //   history_done   := request:u64 channel more:flag needs_resync:flag
-//   expunged       := channel
 //   store_full     :=
 //   stored         := commits:number
 //   digest         := comparison:u64 digest_node*
@@ -82,7 +83,7 @@
 //   nodes_given_up := list_hash:u64 node*
 //
 //   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted | backup_question |
-//                      0x77 status_wanted)
+//                      0x77 status_wanted | 0x7A kind:byte names_wanted)
 //   status_wanted   := channel | 0x00
 //   changes_wanted  := position prefix limit:number                                  limit: 1 to 1,000
 //   names_wanted    := of_documents:flag prefix after:(channel | 0x00) limit:number
@@ -90,7 +91,8 @@
 //   position        := epoch number | 0x00
 //   prefix          := length:byte byte...                                           up to 128 bytes
 //   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page | backup_page |
-//                      0x77 status_report)
+//                      0x77 status_report | 0x7A size_page)
+//   size_page       := name_page drawing_bytes:number (0x00 | 0x01 bytes:number)...      one for each drawing
 //   status_report   := length:number byte...                                         0 to 2 MiB of JSON, not parsed
 //   change_page     := drawing* reached:position more:flag is_reset:flag
 //   name_page       := drawing* reached:(channel | 0x00)
@@ -98,11 +100,12 @@
 //   connection_page := (client:text user open:channel* open_count:number)* total:number
 //
 //   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))* |
-//                      0x78 given_log* resolves_loss:ts
+//                      0x78 given_log* resolves_loss:ts | 0x79 aged_stroke* is_from_folder:flag
 //   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag |
-//                      0x78 refusal:byte receipt* unresolved_loss:ts
+//                      0x78 refusal:byte receipt* unresolved_loss:ts | 0x79 state:byte homes:node*
 //   given_log       := running_hash:u64 (0x00 channel origin after:number | 0x01 run)
 //   receipt         := state:byte head:number (node | 0x00) lost:(first:seq last:seq)*
+//   aged_stroke     := run age_minutes:number                                        one stroke; 1 to 1,000 of one channel
 //   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position
 //   backup_request  := version node* backup_question                                 the body of POST /backup
 //   backup_answer   := version cluster:u64 list_hash:u64 (node quality:byte)* complete:flag backup_page
@@ -183,7 +186,7 @@ bool is_outdated(std::string_view hello) {
     pass_head(ar, head);
     if (ar.remaining() == 0) return true;
     ar(Bits64{head.profile.capabilities});
-    return !head.profile.has(Capability::own_tags);
+    return !head.profile.has(Capability::merges);
   } catch (const Malformed&) {
     return false;
   }

@@ -27,7 +27,7 @@ std::string encode(const BackupAnswer& answer);
 std::uint8_t version_of(std::string_view bytes);
 /// The sender of a Hello of any version. Nothing when the bytes name none.
 std::optional<NodeId> sender_of(std::string_view hello);
-/// True for a Hello of this version from a release before 0.4.0, which gives some messages of a frame another meaning.
+/// True for a Hello of this version from a release before 0.5.0, which cannot share a cluster with this one.
 bool is_outdated(std::string_view hello);
 
 /// Nothing when the bytes are not exactly one well-formed message of this version, of at most kLinkFrameBytesMax bytes:

@@ -123,6 +123,18 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HashFound& m) {
   ar(channel_name(channel), origin_name(origin), Number{seq}, Bits64{hash});
 }
 
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SizeReport& m) {
+  auto& [drawing, bytes] = m;
+  ar(channel_name(drawing), Number{bytes});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, BacklogReport& m) {
+  auto& [has_backlog] = m;
+  ar(has_backlog);
+}
+
 // ---- links: removed strokes ----------------------------------------------------------------------------------------
 
 template <class Archive>
@@ -141,12 +153,6 @@ template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryDone& m) {
   auto& [request, channel, more, needs_resync] = m;
   ar(Bits64{request}, channel_name(channel), more, needs_resync);
-}
-
-template <class Archive>
-void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Expunged& m) {
-  auto& [channel] = m;
-  ar(channel_name(channel));
 }
 
 // ---- links: anti-entropy --------------------------------------------------------------------------------------------

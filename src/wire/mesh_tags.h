@@ -11,6 +11,7 @@
 namespace inkmesh::wire {
 
 /// The tag of each alternative; 0: there is none. Never reused for anything else within one version.
+/// Earlier releases have used 0x2F, 0x60 and 0x61.
 template <class Message>
 constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, Heartbeat>) return 0x01;
@@ -30,7 +31,6 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, HistoryPull>) return 0x2C;
   if (std::is_same_v<Message, HistoryRun>) return 0x2D;
   if (std::is_same_v<Message, HistoryDone>) return 0x2E;
-  if (std::is_same_v<Message, Expunged>) return 0x2F;
   if (std::is_same_v<Message, Digest>) return 0x30;
   if (std::is_same_v<Message, DigestReply>) return 0x31;
   if (std::is_same_v<Message, HandoverQuery>) return 0x33;
@@ -43,7 +43,6 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, PresenceDelta>) return 0x52;
   if (std::is_same_v<Message, PresenceWant>) return 0x53;
   if (std::is_same_v<Message, AddressedSignal>) return 0x54;
-  // Release 0.4.0 reads 0x60 and 0x61 as older forms of StatusWanted and StatusReport, so they are not free.
   if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
   if (std::is_same_v<Message, Unfit>) return 0x63;
   if (std::is_same_v<Message, ListProgress>) return 0x64;
@@ -51,6 +50,8 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, DroppingCopies>) return 0x66;
   if (std::is_same_v<Message, MayDropCopies>) return 0x67;
   if (std::is_same_v<Message, DropCopies>) return 0x68;
+  if (std::is_same_v<Message, SizeReport>) return 0x69;
+  if (std::is_same_v<Message, BacklogReport>) return 0x6A;
   if (std::is_same_v<Message, SurveyQuestion>) return 0x70;
   if (std::is_same_v<Message, SurveyAnswer>) return 0x71;
   if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
@@ -60,6 +61,8 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, StrokesWanted> || std::is_same_v<Message, StrokePage>) return 0x76;
   if (std::is_same_v<Message, StatusWanted> || std::is_same_v<Message, StatusReport>) return 0x77;
   if (std::is_same_v<Message, LogsGiven> || std::is_same_v<Message, Receipts>) return 0x78;
+  if (std::is_same_v<Message, HistoryGiven> || std::is_same_v<Message, HistoryReceipt>) return 0x79;
+  if (std::is_same_v<Message, SizesWanted> || std::is_same_v<Message, SizePage>) return 0x7A;
   return 0;
 }
 template <class Message>

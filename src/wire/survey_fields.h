@@ -22,7 +22,7 @@ inline Number entries_limit(std::uint64_t& value) {
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, DrawingEntry& m) {
-  auto& [channel, version, ts, deleted_id] = m;
+  auto& [channel, version, ts, deleted_id, bytes] = m;  // a SizePage adds the last one
   ar(channel_or_none(channel));
   if (channel.empty()) {
     ar(Name{deleted_id, [](std::string_view id) { return id.size() == kDrawingIdBytes; }});
@@ -60,6 +60,23 @@ template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, NamePage& m) {
   auto& [entries, reached] = m;
   ar(List{entries, kDrawingEntryBytesMin, kEntriesMax}, channel_or_none(reached));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SizesWanted& m) {
+  auto& [kind, names] = m;
+  ar(EnumByte{kind, SizesWanted::Kind::files}, names);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SizePage& m) {
+  auto& [names, drawing_bytes] = m;
+  ar(names, Number{drawing_bytes});
+  for (DrawingEntry& entry : names.entries) {
+    bool is_measured = entry.bytes.has_value();
+    ar(is_measured);
+    if (is_measured) ar(Number{entry.bytes ? *entry.bytes : entry.bytes.emplace()});
+  }
 }
 
 template <class Archive>

@@ -45,14 +45,13 @@ std::string in_lower_case(std::string_view text) {
   return lower;
 }
 
-/// `dryrun` for `dry_run`, `dryRun` and `dry-run[]`.
+}  // namespace
+
 std::string plain_name(std::string_view name) {
   std::string plain = in_lower_case(name.substr(0, name.find('[')));
   plain.erase(std::remove_if(plain.begin(), plain.end(), [](char c) { return c == '_' || c == '-'; }), plain.end());
   return plain;
 }
-
-}  // namespace
 
 bool parameter_misleads(CallKind kind, std::string_view name, std::string_view value) {
   if (kind == CallKind::read) return false;

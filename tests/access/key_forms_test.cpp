@@ -318,6 +318,46 @@ TEST_F(KeyForms, TheKeysOfASetAreChosenByTheirIdsAndPurposes) {
   EXPECT_NE(checker(TokenAlgorithm::es256, second.jwk()).refusal(*token, kNow), nullptr);
 }
 
+/// One key in the shapes of several producers. Each has the kid `a`.
+Forms as_published(const Pair& pair) {
+  const std::string algorithm = R"(,"alg":")" + std::string(name_of(pair.algorithm())) + '"';
+  const std::string chain = R"(,"x5c":[")" + base64(pair.certificate_der()) + R"("],"x5t":"bm8")";
+  const std::string unset = R"(,"d":null,"dp":null,"k":null,"oth":null,"x5c":[],"x5t":null,"additionalData":{})";
+  std::string pascal_case = pair.jwk(R"(,"kid":"a","use":"sig","KeyOps":[],"HasPrivateKey":false)" + algorithm + unset);
+  for (std::size_t at = 0; (at = pascal_case.find("\":", at)) != std::string::npos; ++at) {
+    char& first = pascal_case[pascal_case.rfind('"', at - 1) + 1];
+    first = static_cast<char>(std::toupper(first));
+  }
+  return {{".NET", pair.jwk(R"(,"kid":"a","use":"sig","key_ops":[],"oth":[],"x5c":[])" + algorithm)},
+          {".NET, indented and without use", pair.jwk(",\"kid\":\"a\",\"key_ops\": [\r\n  ]" + unset)},
+          {"ASP.NET", pair.jwk(R"(,"kid":"a","keyId":"a","keyOps":[],"keySize":2048,"hasPrivateKey":false)" + unset)},
+          {".NET with the names of its properties", pascal_case},
+          {"Go without omitempty", pair.jwk(R"(,"kid":"a","use":"","alg":"","d":"","k":"","key_ops":null,"x5c":null)")},
+          {"Keycloak, Auth0", pair.jwk(R"(,"kid":"a","use":"sig","x5t#S256":"bm8")" + algorithm + chain)},
+          {"Entra ID", pair.jwk(R"(,"kid":"a","use":"sig","issuer":"https://id.example.org/{tenantid}/v2.0")" + chain)},
+          {"Azure Key Vault", replaced(pair.jwk(R"(,"kid":"a","keyOps":["encrypt","sign","verify"],"d":null)"),
+                                       R"re("kty":"(\w+))re", R"("kty":"$1-HSM)")},
+          {"WebCrypto", pair.jwk(R"(,"kid":"a","ext":true,"key_ops":["verify"])" + algorithm)},
+          {"WebCrypto, generated only for signing", pair.jwk(R"(,"kid":"a","ext":true,"key_ops":[])" + algorithm)},
+          {"another member with a similar name", pair.jwk(R"(,"kid":"a","KID":"b","Kty":"other")")}};
+}
+
+TEST_F(KeyForms, ASetIsReadAsItsProducerWritesIt) {
+  for (const Pair* pair : std::vector<const Pair*>{&rsa(), &ec}) {
+    for (const auto& [producer, jwk] : as_published(*pair)) {
+      const std::string set = R"({"keys":[)" + jwk + "]}";
+      ASSERT_EQ(verdict(pair->algorithm(), set, pair->token("a")), "accepted") << producer;
+      EXPECT_EQ(checking_keys(pair->algorithm(), set).keys.at(0).id, "a") << producer;
+      EXPECT_THAT(verdict(TokenAlgorithm::hs256, set, ec.token()), HasSubstr("a public key is no secret")) << producer;
+    }
+  }
+  for (const char* purpose : {R"(,"use":"enc","key_ops":[])", R"(,"use":"sig","key_ops":["encrypt"])",
+                              R"(,"Use":"enc")", R"(,"keyOps":["wrapKey"])"})
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, ec.jwk(purpose), ec.token()), HasSubstr("for encryption")) << purpose;
+  EXPECT_THAT(verdict(TokenAlgorithm::es256, replaced(ec.private_jwk(), "\"d\"", "\"D\""), ec.token()),
+              HasSubstr("nodes must not have the private one"));
+}
+
 TEST_F(KeyForms, NeitherAnIssuerNorAKeyInACommentSignsTokens) {
   const Pair other = curve();
   const std::string x5c =

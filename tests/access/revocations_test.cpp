@@ -21,6 +21,22 @@ TEST(Revocations, ApplyToEarlierTokensAsLongAsTheseAreAccepted) {
   EXPECT_FALSE(known.revokes(user_digest("ann"), 0, kNow + 101 + kClockToleranceS));
 }
 
+TEST(Revocations, AllInForceAreLoadedHoweverManyAreKept) {
+  std::vector<Revocation> stored;
+  for (std::int64_t left = 8; left > -100; --left)
+    stored.push_back({user_digest(std::to_string(left)), kNow, kNow + 1000 * left});
+  std::size_t listed = 0;
+  Revocations known(2);
+  known.load(
+      [&](std::size_t limit) {
+        listed = std::min(limit, stored.size());
+        return std::vector(stored.begin(), stored.begin() + static_cast<std::ptrdiff_t>(listed));
+      },
+      kNow);
+  EXPECT_EQ(known.count_in_force(kNow), 9U);
+  EXPECT_LT(listed, 20U) << "ended ones stay on the disk";
+}
+
 TEST(Revocations, OneThatHasEndedDoesNotWidenALaterOne) {
   Revocations known;
   const TokenDigest links = id_digest("links:drawing_7");

@@ -240,6 +240,16 @@ TEST_F(TokenTest, RevokedTokensAreRefused) {
   EXPECT_EQ(verdict(token), "accepted");
 }
 
+TEST_F(TokenTest, AMailAddressIsRevokedInEverySpelling) {
+  const std::vector<std::string> spellings{"lee@staff.example.org", "Lee@Staff.example.org", "LEE@STAFF.EXAMPLE.ORG"};
+  for (const std::string& revoked : spellings) {
+    settings.revoked = {{"", revoked, 0}};
+    for (const std::string& sub : spellings)
+      refuses(hs256(claims(R"(,"sub":")" + sub + '"')), "revoked");
+  }
+  EXPECT_EQ(other_spelling("Ms Lee"), "") << "other names stay case-sensitive";
+}
+
 TEST_F(TokenTest, LinksWithOneIdAreRevokedUpToATime) {
   settings.revoked = {{"links:7", "", 1'799'999'001}};
   refuses(hs256(claims(R"(,"jti":"links:7","iat":1799999000)")), "revoked");

@@ -10,7 +10,7 @@ import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { freePort, run } from '../e2e/support/process.mjs';
 import { requireTokens } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { format4, unpack, withPrograms, withoutReleased } from './released.mjs';
+import { format4, latest, unpack, withPrograms, withoutReleased } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
 /** Gaps have no time to sort by. */
@@ -73,7 +73,7 @@ for (const release of withPrograms) {
     await assertRestores(test, folder, seen);
     if (!isKept) return;
     assert.ok(copied < seen.channels.drawing_pen.strokes.length, `it copies only the new strokes, not ${copied}`);
-    if (withoutReleased) return;
+    if (withoutReleased && release !== latest) return;
     const { code, stderr } = await run(release.program, ['backup', cluster.nodes[0].http, folder]);
     assert.equal(code, 0, `that release continues it too: ${stderr}`);
   });

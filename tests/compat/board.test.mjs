@@ -7,16 +7,14 @@ import { BoardWindow, post, sameScene } from '../e2e/support/board.mjs';
 import { launch } from '../e2e/support/browser.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { change, inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, inkmeshReleased } from './released.mjs';
 
-const options = { skip: withoutReleased };
 let cluster;
 let browser;
 let old;
 let today;
 
 before(async () => {
-  if (withoutReleased) return;
   cluster = await Cluster.create({ nodes: 2 });
   for (const node of cluster.nodes) {
     node.program = inkmeshReleased;
@@ -33,14 +31,14 @@ after(async () => {
 
 const bothShow = (count) => until(`${count} shapes`, async () => (await sameScene([old, today])).length === count);
 
-it('a title does not disturb a page of the last release, also on an empty board', options, async () => {
+it('a title does not disturb a page of the last release, also on an empty board', async () => {
   await post(cluster.nodes[0], 'drawing_weeks', { data: titleData('A title') });
   await until('it has arrived', () => old.page.evaluate(() => Object.keys(globalThis.inkmesh.client.subscribe('drawing_weeks').cursor).length));
   await old.handedOver();
   assert.deepEqual([(await old.state()).handwritten, await old.scene(), old.errors], [false, [], []]);
 });
 
-it('a page of the last release goes on while all nodes are upgraded', options, async () => {
+it('a page of the last release goes on while all nodes are upgraded', async () => {
   await old.draw('r', [500, 300], [700, 450]);
   await old.saved();
   for (const node of cluster.nodes) {
@@ -54,7 +52,7 @@ it('a page of the last release goes on while all nodes are upgraded', options, a
   assert.deepEqual([old.errors, today.errors], [[], []]);
 });
 
-it('a shape that it could not send is sent by the page of today', options, async () => {
+it('a shape that it could not send is sent by the page of today', async () => {
   for (const node of cluster.nodes) await node.kill();
   await old.draw('r', [500, 500], [700, 600]);
   await until('it waits', async () => (await old.state()).waiting > 0);

@@ -46,6 +46,7 @@ auth:
   keys:
     - {id: k1, algorithm: HS256, secret_file: token.secret}
     - {id: k2, algorithm: ES256, public_key_file: token.pem}
+  sign_in: {key: k1, user_header: X-Forwarded-Email}
   anonymous: {"demo_*": write}
   revoked: [{jti: "5f0c"}, {jti: links, before: "2026-12-01T00:00:00Z"}, {sub: u42, before: "2026-12-01T00:00:00Z"}]
 tls: {certificate: tls.pem, key: tls.key}

@@ -1,4 +1,4 @@
-// What stores have beside drawings since 0.3.0: revocations, the change feed and the cluster id.
+// What stores have beside drawings since 0.3.0: revocations, the change feed and the cluster id. Since 0.5.0 also notices of permanent removals.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -8,7 +8,8 @@ import { until } from '../e2e/support/process.mjs';
 import { takes } from '../e2e/support/revocations.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { needsUpgrade, releases, unpack } from './released.mjs';
+import { ONE_HOME } from './notice_scene.mjs';
+import { needsUpgrade, releases, releasesWith, unpack } from './released.mjs';
 import { STORAGE } from './scene.mjs';
 import { upgraded } from './upgrade_steps.mjs';
 
@@ -66,4 +67,18 @@ for (const { name, folder, seen } of withState) {
       });
     });
   }
+}
+
+for (const release of releasesWith('notice.json')) {
+  it(`a node that was down during a permanent removal of ${release.name} deletes its extra copy of the stroke`, async (test) => {
+    const { fileIds } = await release.json('notice.json');
+    const cluster = await Cluster.create({ timerScale: 10, settings: ONE_HOME });
+    test.after(() => cluster.stop());
+    await unpack(path.join(release.folder, 'notice.tar.xz'), path.join(cluster.folder, 'data'));
+    await passAsOriginals(cluster, fileIds);
+    for (const node of cluster.nodes) node.start();
+    await cluster.ready();
+    // Nobody reads the drawing, so only the notice can tell ws3.
+    await until('ws3 has deleted the stroke', async () => (await cluster.nodes[2].status()).deletions.strokes > 0);
+  });
 }

@@ -5,10 +5,10 @@ import { Cluster } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
 import { docOf, fetchUpdate, nested, noise } from '../e2e/support/yjs_documents.mjs';
 import { HocuspocusPerson, Person, sameText } from '../e2e/support/yjs_people.mjs';
-import { inkmeshReleased, latest, withoutReleased } from './released.mjs';
+import { inkmeshReleased, latest } from './released.mjs';
 import { readDocument, request } from './scene.mjs';
 
-describe(`documents beside nodes of ${latest.name}`, { skip: withoutReleased }, () => {
+describe(`documents beside nodes of ${latest.name}`, () => {
   let cluster;
   before(async () => {
     cluster = await Cluster.create({ nodes: 3, timerScale: 5 });

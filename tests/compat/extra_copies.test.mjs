@@ -6,20 +6,11 @@ import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
 import { removesOf } from '../e2e/support/removes.mjs';
 import { completeHistory } from '../e2e/support/waits.mjs';
-import { downgrade, inkmeshReleased, withoutReleased } from './released.mjs';
+import { drawAtHome } from './notice_scene.mjs';
+import { downgrade, inkmeshReleased } from './released.mjs';
 
 let cluster;
 after(() => cluster?.stop());
-
-/** Draws in new drawings, until `home` is the home of one. */
-async function drawAtHome(author, home) {
-  for (let number = 0; ; number += 1) {
-    const channel = `drawing_${home.id}_${number}`;
-    const ack = await author.publish(channel, { n: 1 });
-    const { homes } = await until('the node names the homes', async () => JSON.parse((await home.get(`/status?channel=${channel}`)).text).channel);
-    if (homes[0] === home.id) return { channel, ack };
-  }
-}
 
 /** Gives `reader` an extra copy of a stroke, removes the stroke at its only home, and waits until `reader` has deleted it. */
 async function removeAt(home, reader) {
@@ -32,7 +23,7 @@ async function removeAt(home, reader) {
   await until(`${reader.id} has deleted the stroke`, async () => (await reader.status()).deletions.strokes > before);
 }
 
-it('an old node hears of a permanent removal from a new one, and a new one from an old one', { skip: withoutReleased }, async () => {
+it('an old node hears of a permanent removal from a new one, and a new one from an old one', async () => {
   cluster = await Cluster.create({ nodes: 2, timerScale: 10, settings: { replicas: 1, ack: 1 } });
   const [today, old] = cluster.nodes;
   today.program = inkmesh;

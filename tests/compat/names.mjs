@@ -52,7 +52,7 @@ async function clusterFileKeys(program, folder, lines) {
   const file = path.join(folder, 'unknown.yaml');
   const key = (algorithm) => `{id: ${algorithm}, algorithm: ${algorithm}, ${UNKNOWN}: 1}`;
   await writeFile(file, `nodes: [{id: ws1, client: {${UNKNOWN}: 1}, ${UNKNOWN}: 1}]
-auth: {keys: [${key('HS256')}, ${key('ES256')}, ${key('RS256')}], revoked: [{${UNKNOWN}: 1}], ${UNKNOWN}: 1}
+auth: {keys: [${key('HS256')}, ${key('ES256')}, ${key('RS256')}], revoked: [{${UNKNOWN}: 1}], sign_in: {${UNKNOWN}: 1}, ${UNKNOWN}: 1}
 ${['keep', 'documents', 'webhooks'].map((name) => `${name}: [{${UNKNOWN}: 1}]`).join('\n')}
 ${['storage', 'limits', 'tls'].map((name) => `${name}: {${UNKNOWN}: 1}\n`).join('')}${UNKNOWN}: 1\n`);
   const { stdout, stderr } = await run(program, ['check', file]);
@@ -70,7 +70,8 @@ const UPDATE = Buffer.from([1, 1, 7, 0, 4, 1, 1, 116, 1, 97, 0]);
 
 const CALLS = [
   ...['/healthz', '/readyz', '/metrics', '/', '/?board=abc', '/mesh', '/pad', '/text', '/inkmesh.js', '/licenses.txt', '/inkmesh-client.tgz',
-    '/inkmesh-excalidraw.tgz', '/inkmesh-socketio.tgz', '/boards', '/encrypted', '/inkmesh.py', '/offline.js'].map((target) => ['GET', target]),
+    '/inkmesh-excalidraw.tgz', '/inkmesh-socketio.tgz', '/boards', '/encrypted', '/inkmesh.py', '/offline.js', '/access', '/access?channel=drawing_http',
+    '/welcome'].map((target) => ['GET', target]),
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1}}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1},"retry":true}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":2}}'],
@@ -81,6 +82,8 @@ const CALLS = [
   ['DELETE', '/channels/drawing_http/strokes/{author}/1'],
   ['DELETE', '/channels/drawing_http/strokes/{author}/99'],
   ['GET', '/channels/drawing_http/strokes?removed=1'],
+  ['GET', '/channels/drawing_http/strokes?last=1'],
+  ['GET', '/channels/drawing_http/events?once=1&wait=0'],
   ['HEAD', '/channels/drawing_http/strokes'],
   ['POST', '/channels/drawing_http/files', 'test'],
   ['PUT', `/channels/drawing_http/files/${FILE}`, 'test'],
@@ -109,7 +112,7 @@ const CALLS = [
   ['OPTIONS', '/channels/drawing_http/strokes'],
   ...['/status', '/healthz', '/channels/a', '/channels/a/strokes', '/channels/a/strokes/b/1', '/channels/a/files', `/channels/a/files/${FILE}`,
     '/documents/a', '/verify', '/changes', '/channels', '/documents', '/connections', '/revocations', '/give-up',
-    '/backup'].map((target) => ['PATCH', target]),
+    '/backup', '/channels/a/events', '/links', '/sign-in', '/sign-in/renew', '/sign-out', '/access'].map((target) => ['PATCH', target]),
 ];
 
 async function http(node, lines) {

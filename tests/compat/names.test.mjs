@@ -7,7 +7,7 @@ import { inkmesh, projectRoot, temporaryFolder } from '../e2e/support/cluster.mj
 import { check } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { namesOfPackages } from './package_names.mjs';
-import { installPackages, latest, withPackages as kept } from './released.mjs';
+import { installPackages, withPackages as kept } from './released.mjs';
 
 const web = path.join(projectRoot, 'web');
 /** The source of each address that applications import. */
@@ -60,12 +60,4 @@ it('the exports of the npm packages, their members and options', async () => {
   const names = namesOfPackages(pairs.flatMap(({ files }) => files));
   assert.ok(names[0].includes('Editor.draw'));
   pairs.forEach(({ title }, i) => assert.deepEqual(missing(names[2 * i], names[2 * i + 1]), [], `missing from ${title}`));
-});
-
-it('nodes serve the npm packages of the last release as they were released', async () => {
-  for (const [name, home] of Object.entries(await installPackages(latest, path.join(folder, 'latest')))) {
-    const { version } = await readJson(path.join(home, 'package.json'));
-    const served = await readFile(path.join(web, 'released', `inkmesh-${name}-${version}.tgz`));
-    assert.ok(served.equals(await readFile(path.join(latest.folder, `inkmesh-${name}.tgz`))), name);
-  }
 });

@@ -1,31 +1,31 @@
-// node record.mjs CHECKOUT [stores|names|program|packages]...
+// node record.mjs CHECKOUT [stores|names|packages|sign_in|notice|init]...
 //
 // Keeps a release for the tests in this folder: all of it, or the named parts. CHECKOUT is a clone at its commit, with the program in
 // build/release. See README.md.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { appendFile, copyFile, lstat, mkdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryFolder } from '../e2e/support/cluster.mjs';
+import { projectRoot, temporaryFolder } from '../e2e/support/cluster.mjs';
 import { check, missingKeys } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
-import { PACKAGE_NAMES, releasesFolder } from './released.mjs';
+import { writeNotice } from './notice_scene.mjs';
+import { PACKAGE_NAMES, releases, releasesFolder } from './released.mjs';
 import { writeStores } from './scene.mjs';
-
-/** The packages of libraries whose names change with each release of Debian. The program's other libraries keep their names. */
-const SHORT_LIVED = /\blib(unistring|yaml-cpp)[\d.]+/g;
+import { writeSignIn } from './sign_in_scene.mjs';
 
 const show = (command, ...args) => execFileSync(command, args, { stdio: ['ignore', 'pipe', 'inherit'] }).toString().trim();
+const archive = (source, file) => show('tar', '-C', source, '--exclude=*lock*', '--owner=0', '--group=0', '-cJf', file, '.');
+const writeJson = (file, value) => writeFile(file, `${JSON.stringify(value, undefined, 1)}\n`);
 
 /** The stores, a backup, and what clients have seen of them. */
 async function recordStores(program, folder) {
   const { cluster, seen, exported, backup } = await writeStores(program);
   try {
-    show('tar', '-C', path.join(cluster.folder, 'data'), '--exclude=*lock*', '--owner=0', '--group=0', '-cJf', path.join(folder, 'stores.tar.xz'), '.');
-    if (backup) show('tar', '-C', backup, '--exclude=*lock*', '--owner=0', '--group=0', '-cJf', path.join(folder, 'backup.tar.xz'), '.');
-    await writeFile(path.join(folder, 'seen.json'), `${JSON.stringify(seen, undefined, 1)}\n`);
+    archive(path.join(cluster.folder, 'data'), path.join(folder, 'stores.tar.xz'));
+    if (backup) archive(backup, path.join(folder, 'backup.tar.xz'));
+    await writeJson(path.join(folder, 'seen.json'), seen);
     if (exported) await writeFile(path.join(folder, 'exported.jsonl'), exported);
   } finally {
     await cluster.stop();
@@ -43,32 +43,47 @@ async function recordNames(program, folder) {
   await copyFile(file, path.join(folder, 'cluster.yaml'));
 }
 
-/** The Debian package without the manuals, and the libraries that a later Debian does not have. */
-async function recordProgram(checkout, folder) {
-  const work = await temporaryFolder();
+/** The stores of a smaller scene as `name`.tar.xz, and what it has returned as `name`.json. */
+async function recordScene({ cluster, seen }, name) {
   try {
-    show('cpack', '--config', path.join(checkout, 'build/release/CPackConfig.cmake'), '-B', work);
-    const built = (await readdir(work)).find((name) => name.endsWith('.deb'));
-    const content = path.join(work, 'content');
-    show('dpkg-deb', '-R', path.join(work, built), content);
-    show('sh', '-ec', `cd '${content}' && rm -r usr/share/man
-      find usr/share/doc/inkmesh -mindepth 1 -maxdepth 1 ! -name examples ! -name copyright ! -name changelog.gz -exec rm -r {} +
-      find usr etc -type f | sort | xargs md5sum > DEBIAN/md5sums`);
-    show('dpkg-deb', '--root-owner-group', '-Zxz', '-z9', '-Sextreme', '-b', content, path.join(folder, 'inkmesh.deb'));
-    await writeFile(path.join(folder, 'version.txt'), `${show('dpkg-deb', '--field', path.join(work, built), 'Version')}\n`);
-    const libraries = path.join(folder, 'libraries');
-    await mkdir(libraries, { recursive: true });
-    const needed = show('dpkg-deb', '--field', path.join(work, built), 'Depends').match(SHORT_LIVED);
-    execFileSync('apt-get', ['download', ...needed], { cwd: libraries, stdio: 'inherit' });
+    archive(path.join(cluster.folder, 'data'), `${name}.tar.xz`);
+    await writeJson(`${name}.json`, seen);
   } finally {
-    await rm(work, { recursive: true });
+    await cluster.stop();
   }
 }
 
+/** The folders of `inkmesh init` for one server, and for three with a later fourth and an operator's edits. */
+async function recordInit(program, folder) {
+  const cwd = await temporaryFolder();
+  const init = (...words) => execFileSync(program, ['init', ...words], { cwd });
+  try {
+    init('school.example.org', '10.0.0.2');
+    init('draw.example.org', '10.0.0.7', '10.0.0.8', '10.0.0.9');
+    await appendFile(path.join(cwd, 'draw.example.org/cluster.yaml'), 'keep: [{channels: "chat_*", days: 30}]\n');
+    await appendFile(path.join(cwd, 'draw.example.org/haproxy.cfg'), '\nbackend login\n    server oauth2-proxy 127.0.0.1:4180\n');
+    init('draw.example.org', '10.0.0.10');
+    archive(cwd, path.join(folder, 'init.tar.xz'));
+  } finally {
+    await rm(cwd, { recursive: true });
+  }
+}
+
+/**
+ * Links to the npm packages in web/released, where nodes get them from. web/keep_release.mjs is about to replace those of the release
+ * before, so its links become copies. Git stores equal files once.
+ */
 async function recordNpmPackages(checkout, folder) {
-  for (const name of PACKAGE_NAMES.filter((one) => existsSync(path.join(checkout, 'web', one)))) {
-    const file = show(process.execPath, path.join(checkout, 'web/pack.mjs'), name, folder);
-    await rename(file, path.join(folder, `inkmesh-${name}.tgz`));
+  for (const name of PACKAGE_NAMES.map((one) => `inkmesh-${one}.tgz`)) {
+    const earlier = path.join(releases.findLast((release) => release.folder < folder).folder, name);
+    if ((await lstat(earlier)).isSymbolicLink()) {
+      const bytes = await readFile(earlier);
+      await rm(earlier);
+      await writeFile(earlier, bytes);
+    }
+    const served = await readlink(path.join(checkout, 'build/release/web/files', name));
+    await rm(path.join(folder, name), { force: true });
+    await symlink(path.relative(folder, path.join(projectRoot, 'web/released', served)), path.join(folder, name));
   }
 }
 
@@ -77,8 +92,10 @@ const program = path.resolve(checkout ?? '', 'build/release/inkmesh');
 const PARTS = {
   stores: (folder) => recordStores(program, folder),
   names: (folder) => recordNames(program, folder),
-  program: (folder) => recordProgram(checkout, folder),
   packages: (folder) => recordNpmPackages(checkout, folder),
+  sign_in: async (folder) => recordScene(await writeSignIn(program, path.resolve(checkout, 'web')), path.join(folder, 'sign_in')),
+  notice: async (folder) => recordScene(await writeNotice(program), path.join(folder, 'notice')),
+  init: (folder) => recordInit(program, folder),
 };
 if (!checkout || !named.every((part) => part in PARTS)) {
   console.error(`usage: node record.mjs CHECKOUT [${Object.keys(PARTS).join('|')}]...`);
@@ -87,5 +104,7 @@ if (!checkout || !named.every((part) => part in PARTS)) {
 const commit = show('git', '-C', checkout, 'log', '-1', '--format=%cs-%h', '--abbrev=7');
 const folder = path.join(releasesFolder, commit);
 await mkdir(folder, { recursive: true });
+await writeFile(path.join(folder, 'commit.txt'), `${show('git', '-C', checkout, 'rev-parse', 'HEAD')}\n`);
+await writeFile(path.join(folder, 'version.txt'), `${JSON.parse(await readFile(path.join(checkout, 'package.json'), 'utf8')).version}\n`);
 for (const part of named.length > 0 ? named : Object.keys(PARTS)) await PARTS[part](folder);
 console.log(show('du', '-ab', folder));

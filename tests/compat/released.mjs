@@ -1,7 +1,8 @@
-// The releases whose programs, stores and packages are kept here, and how tests get at them.
+// The releases that are recorded here, and how tests get at their stores, packages and programs.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inkmesh, projectRoot } from '../e2e/support/cluster.mjs';
@@ -15,33 +16,58 @@ export const releases = (await readdir(releasesFolder)).sort().map((name) => {
   return { name, folder, json: async (file) => JSON.parse(await readFile(path.join(folder, file), 'utf8')) };
 });
 
+/** The releases whose folder has this file. */
+export function releasesWith(file) {
+  const found = releases.filter(({ folder }) => existsSync(path.join(folder, file)));
+  assert.ok(found.length > 0, `no release has ${file}`);
+  return found;
+}
+
 /** The releases whose names and npm packages are kept. */
-export const withPackages = releases.filter(({ folder }) => existsSync(path.join(folder, 'names.txt')));
+export const withPackages = releasesWith('names.txt');
 
-/** The program of the latest release, for tests that run old and new nodes side by side. */
-export const inkmeshReleased = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
+/** The path of a release's program. Until programs.mjs has provided it, that of a script which says so, and fails. */
+function programIn(home) {
+  const program = path.join(home, 'usr/bin/inkmesh');
+  return existsSync(program) ? program : path.join(releasesFolder, '../missing_program');
+}
 
-/** The releases whose program is kept, each with its `version` and the path of its unpacked `program`. */
-export const withPrograms = releases.filter(({ folder }) => existsSync(path.join(folder, 'inkmesh.deb'))).map((release) => {
+/** The releases whose `program` tests can run: those with a kept package, and the last one. `home` has the files of the package. */
+export const withPrograms = releases.flatMap((release) => {
+  const isLast = release === releases.at(-1);
+  if (!isLast && !existsSync(path.join(release.folder, 'inkmesh.deb'))) return [];
   const version = readFileSync(path.join(release.folder, 'version.txt'), 'utf8').trim();
-  const program = release === releases.at(-1) ? inkmeshReleased : path.resolve(inkmeshReleased, '../../..', version, 'usr/bin/inkmesh');
-  return { ...release, version, program };
+  const home = path.join(projectRoot, 'build/released', release.name);
+  return { ...release, version, home, get program() { return (isLast && process.env.INKMESH_RELEASED_BIN) || programIn(home); } };
 });
 
 /** The only release that runs beside today's nodes. */
 export const latest = withPrograms.at(-1);
 
+/** Its program, for tests that run old and new nodes side by side. */
+export let inkmeshReleased = latest.program;
+
+/** A release whose program is kept. */
+export const keptRelease = (version) => withPrograms.find((release) => release.version === version);
+
 /** The last release that writes store format 4, which today's nodes convert. */
-export const format4 = withPrograms.find(({ version }) => version === '0.3.0');
+export const format4 = keptRelease('0.3.0');
 
 /** Whether today's nodes convert the stores of this release in the background. */
 export const needsUpgrade = ({ name }) => name <= format4.name;
 
 /** A file of deploy/ as the latest release has shipped it, such as `nginx.conf`. */
-export const releasedExample = (name) => path.resolve(inkmeshReleased, '../../share/doc/inkmesh/examples', name);
+export const releasedExample = (name) => path.join(latest.home, 'usr/share/doc/inkmesh/examples', name);
 
-/** Why tests cannot run it here: for the option `skip`. */
-export const withoutReleased = process.arch !== 'x64' && `left out: the released program is for amd64, and this machine is ${process.arch}`;
+/** Why tests cannot run the kept programs here: for the option `skip`. */
+export const withoutReleased = process.arch !== 'x64' && `left out: the kept programs are for amd64, and this machine is ${process.arch}`;
+
+/** Runs programs.mjs, for tools that CTest does not run. */
+export function providePrograms() {
+  const which = process.env.INKMESH_RELEASED_BIN ? ['kept'] : [];
+  execFileSync(process.execPath, [path.join(releasesFolder, '../programs.mjs'), ...which], { stdio: ['ignore', 2, 2] });
+  inkmeshReleased = latest.program;
+}
 
 /** Restarts a node as another program. */
 export async function change(node, program) {
@@ -83,19 +109,4 @@ export async function unpack(archive, folder, ...tarOptions) {
   const { code, stderr } = archive.endsWith('.deb') ? await run('dpkg-deb', ['-x', archive, folder])
     : await run('tar', ['-xf', archive, '-C', folder, ...tarOptions]);
   if (code !== 0) throw new Error(`${archive}: ${stderr}`);
-}
-
-/** Unpacks a release. Returns `folder`/usr/bin/inkmesh, a script that starts the program with the libraries that were kept. */
-export async function unpackProgram(folder, release = latest) {
-  await rm(folder, { recursive: true, force: true });
-  const libraries = (await readdir(path.join(release.folder, 'libraries'))).map((name) => `libraries/${name}`);
-  for (const deb of ['inkmesh.deb', ...libraries]) await unpack(path.join(release.folder, deb), folder);
-  const script = path.resolve(folder, 'usr/bin/inkmesh');
-  await mkdir(path.join(folder, 'usr/libexec'));
-  await rename(script, path.join(folder, 'usr/libexec/inkmesh'));
-  await writeFile(script, `#!/bin/sh
-usr=\${0%/*}/..
-LD_LIBRARY_PATH=$usr/lib/x86_64-linux-gnu exec "$usr/libexec/inkmesh" "$@"
-`, { mode: 0o755 });
-  return script;
 }

@@ -4,15 +4,13 @@ import { after, before, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { change, downgrade, inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, downgrade, inkmeshReleased } from './released.mjs';
 import { read, readHistory } from './scene.mjs';
 
 const CHANNEL = 'drawing_history';
-const options = { skip: withoutReleased };
 
 let cluster;
 before(async () => {
-  if (withoutReleased) return;
   cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 3, ack: 2, storage: { compact_after_minutes: 0 } } });
   for (const [at, node] of cluster.nodes.entries()) {
     node.program = at === 2 ? inkmeshReleased : inkmesh;
@@ -38,7 +36,7 @@ async function becomes(what, of, expected) {
   }
 }
 
-it('old and new nodes have the same history, without what was removed for good at any of them', options, async () => {
+it('old and new nodes have the same history, without what was removed for good at any of them', async () => {
   const author = new Client({ urls: [cluster.nodes[0].ws], name: 'author' });
   const acks = [];
   for (const n of [1, 2, 3, 4]) acks.push(await author.publish(CHANNEL, { n }));
@@ -55,7 +53,29 @@ it('old and new nodes have the same history, without what was removed for good a
   await other.close();
 });
 
-it('an upgrade and a downgrade keep the history', options, async () => {
+it('a new node asks an old one which of its strokes exist, and removes no later ones', async () => {
+  const channel = 'drawing_guessed';
+  const [teacher, guest] = [2, 0].map((at) => new Client({ urls: [cluster.nodes[at].ws], name: `client${at}` }));
+  await teacher.publish(channel, { n: 1 });
+  const { origin } = await teacher.publish(channel, { n: 2 });
+  await guest.publish(channel, undefined, { [origin]: [[2, 1_000]] });
+  await teacher.publish(channel, { n: 3 });
+  await becomes(async (node) => numbers(await read(node, channel)), 'only the second stroke is removed', [1, 3]);
+  await Promise.all([teacher.close(), guest.close()]);
+});
+
+it('new nodes ignore an unproven name with a future time, which an old node has accepted', async () => {
+  const channel = 'drawing_forged';
+  const [teacher, guest] = [0, 2].map((at) => new Client({ urls: [cluster.nodes[at].ws], name: `client${at}` }));
+  const { origin, ts } = await teacher.publish(channel, { n: 1 });
+  await guest.publish(channel, { n: 2 }, { [`${origin.split('~')[1]}-${ts + 3_600e6}e~unproven`]: [[3, 1_000]] });
+  await becomes(async (node) => numbers(await read(node, channel)), 'the removal has arrived', [1, 2]);
+  for (const n of [3, 4, 5]) await teacher.publish(channel, { n });
+  await becomes(async (node) => numbers(await read(node, channel)), 'nothing is removed', [1, 2, 3, 4, 5]);
+  await Promise.all([teacher.close(), guest.close()]);
+});
+
+it('an upgrade and a downgrade keep the history', async () => {
   const [first, , last] = cluster.nodes;
   await change(last, inkmesh);
   const author = new Client({ urls: cluster.urls, name: 'late' });

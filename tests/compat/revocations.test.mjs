@@ -5,12 +5,12 @@ import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { ask, inSeconds, refuses, takes } from '../e2e/support/revocations.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
-import { change, downgrade, inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, downgrade, inkmeshReleased } from './released.mjs';
 
 let cluster;
 after(() => cluster?.stop());
 
-it('a revocation holds at both releases, whichever took it, and after an upgrade or a downgrade', { skip: withoutReleased }, async () => {
+it('a revocation holds at both releases, whichever took it, and after an upgrade or a downgrade', async () => {
   cluster = await Cluster.create({ nodes: 2, settings: { ack: 2 } });
   const [today, old] = cluster.nodes;
   const issuer = await Issuer.create(cluster.folder);

@@ -9,8 +9,8 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { change, format4, healthy, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
-import { call, fileName, read, STORAGE } from './scene.mjs';
+import { change, healthy, inkmeshReleased, keptRelease, latest, PACKAGE_NAMES, releases, unpack, withoutReleased } from './released.mjs';
+import { call, fileName, read, request, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
 const PICTURES = { prefix: 'picture_' };
@@ -35,10 +35,11 @@ const complete = (nodes, channels) => until('histories are complete everywhere',
   return true;
 });
 
-describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: withoutReleased }, () => {
+describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
   let cluster;
   let drawing;
   let clusterId;
+  let packages;
   const readers = [];
   const checker = new Checker();
   const pictures = []; // of each step: a removal, a deletion and an image
@@ -51,6 +52,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     }
     await cluster.ready();
     clusterId = await until('the cluster has an id', async () => (await cluster.nodes[0].status()).cluster_id);
+    packages = await packagesAt(cluster.nodes[0]);
     drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
     for (const start of [0, 1, 2]) {
       const reader = new Client({ urls: cluster.urls, name: `reader${start}`, start, watch: checker, keepStrokes: false });
@@ -94,6 +96,14 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     }
   }
 
+  // Lock files of applications have the addresses and the hashes of these.
+  async function packagesAt(node) {
+    const addresses = PACKAGE_NAMES.map((name) => `${node.http}/inkmesh-${name}-${latest.version}.tgz`);
+    const answers = await Promise.all(addresses.map((address) => request(address)));
+    assert.deepEqual(answers.map(({ status }) => status), [200, 200, 200]);
+    return answers.map(({ bytes }) => fileName(bytes));
+  }
+
   for (const [title, program] of [['upgraded', inkmesh], ['downgraded', inkmeshReleased]]) {
     it(`each node is ${title} while people draw`, async () => {
       const { cursor } = await followFeed(cluster.nodes[0], {}, PICTURES);
@@ -102,6 +112,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
         await assertOneCluster(cluster.nodes);
         await drawPicture(at);
         await healthy(node);
+        assert.deepEqual(await packagesAt(node), packages);
       }
       await complete(cluster.nodes, CHANNELS);
       await assertPictures();
@@ -120,30 +131,35 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
   });
 });
 
-it(`a rolling upgrade that skips ${latest.version} says which nodes are too old, and loses nothing`, { skip: withoutReleased }, async (t) => {
-  const prepare = ({ nodes }) => nodes.forEach((node) => Object.assign(node, { program: format4.program }));
-  const cluster = await Cluster.start({ timerScale: 10, settings: { replicas: 2, ack: 2 }, prepare });
-  t.after(() => cluster.stop());
-  const [first, ...others] = cluster.nodes;
-  await healthy(first);
-  await change(first, inkmesh);
-  await until('the new node names the old ones', async () => {
-    const problems = (await first.status()).problems.join('\n');
-    return others.every(({ id }) => problems.includes(`${id} runs release 0.3.0 or earlier`));
+// `ways`: what the two old nodes are upgraded to. From 0.4.0, the cluster has three releases for a while.
+for (const [version, ways] of [['0.4.0', [inkmeshReleased, inkmesh]], ['0.3.0', [inkmesh, inkmesh]]]) {
+  it(`a rolling upgrade from ${version} says which nodes are too old, and loses nothing`, { skip: withoutReleased }, async (t) => {
+    const prepare = ({ nodes }) => nodes.forEach((node) => Object.assign(node, { program: keptRelease(version).program }));
+    const cluster = await Cluster.start({ timerScale: 10, settings: { replicas: 2, ack: 2 }, prepare });
+    t.after(() => cluster.stop());
+    const [first, ...others] = cluster.nodes;
+    await healthy(first);
+    await change(first, inkmesh);
+    await until('the new node names the old ones', async () => {
+      const problems = (await first.status()).problems.join('\n');
+      return others.every(({ id }) => new RegExp(`${id} runs release 0.4.0 or earlier.* upgrade ${id} to ${latest.version} or later`).test(problems));
+    });
+    const [atNew, atOld] = [first, others[0]].map((node) => new Client({ urls: [node.ws], name: `at_${node.id}` }));
+    t.after(() => Promise.all([atNew.close(), atOld.close()]));
+    const waiting = Promise.all(CHANNELS.map((channel) => atNew.publish(channel, 'new')));
+    await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'old')));
+    await change(others[0], ways[0]);
+    await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'between')));
+    await change(others[1], ways[1]);
+    await waiting;
+    await healthy(first);
+    for (const node of cluster.nodes) {
+      for (const channel of CHANNELS) assert.deepEqual((await read(node, channel)).strokes.map(({ data }) => data).sort(), ['"between"', '"new"', '"old"']);
+    }
   });
-  const [atNew, atOld] = [first, others[0]].map((node) => new Client({ urls: [node.ws], name: `at_${node.id}` }));
-  t.after(() => Promise.all([atNew.close(), atOld.close()]));
-  const waiting = Promise.all(CHANNELS.map((channel) => atNew.publish(channel, 'new')));
-  await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'old')));
-  for (const node of others) await change(node, inkmesh);
-  await waiting;
-  await healthy(first);
-  for (const node of cluster.nodes) {
-    for (const channel of CHANNELS) assert.deepEqual((await read(node, channel)).strokes.map(({ data }) => data).sort(), ['"new"', '"old"']);
-  }
-});
+}
 
-describe(`a shorter file together with the upgrade from ${latest.name}`, { skip: withoutReleased }, () => {
+describe(`a shorter file together with the upgrade from ${latest.name}`, () => {
   let cluster;
   after(() => cluster?.stop());
 
@@ -174,7 +190,7 @@ describe(`a shorter file together with the upgrade from ${latest.name}`, { skip:
 
 // The oldest kept stores are of format 2.
 const [oldest] = releases;
-describe(`a rolling upgrade where one disk still has the format of ${oldest.name}`, { skip: withoutReleased }, () => {
+describe(`a rolling upgrade where one disk still has the format of ${oldest.name}`, () => {
   let cluster;
   let seen;
   before(async () => {

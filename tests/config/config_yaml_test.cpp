@@ -154,10 +154,10 @@ TEST(ConfigYaml, AckZonesIsAtMostAckAndTheNumberOfZones) {
 
 TEST(ConfigYaml, UnknownKeysAreReportedWithTheMostSimilarOne) {
   EXPECT_EQ(mistakes_in(kOneNode + "replica: 2\n"), "cluster.yaml:6: replica: unknown key; did you mean \"replicas\"?");
-  EXPECT_EQ(
-      mistakes_in(kOneNode + "colour: red\n"),
-      "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, ack_zones, storage, limits, "
-      "key_file, tls, auth, insecure, log_level, log_format, keep, documents, origins, trusted_proxies, webhooks");
+  EXPECT_EQ(mistakes_in(kOneNode + "colour: red\n"),
+            "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, ack_zones, storage, limits, "
+            "key_file, tls, auth, insecure, log_level, log_format, keep, size_limits, documents, origins, "
+            "trusted_proxies, webhooks");
   EXPECT_EQ(mistakes_in(kOneNode + "replicas: 2\nack: 1\nreplicas: 3\n"),
             "cluster.yaml:8: replicas: given twice, first in line 6");
 }

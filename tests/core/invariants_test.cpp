@@ -182,12 +182,11 @@ class RandomInput {
   }
 
   LinkMessage note() {
-    return pick<LinkMessage>({Unfit{}, LacksStroke{channel(), origin(), number()},
-                              HashWanted{channel(), origin(), number()},
-                              HashFound{channel(), origin(), number(), random_()}, Expunged{channel()}, Uncounted{},
-                              DroppingCopies{{drawing()}}, MayDropCopies{request(), random_()},
-                              DropCopies{request(), random_()}, NodesGivenUp{random_(), {peer()}},
-                              Stored{random_() % 100}, LossReport{one_in(2), {number(), one_in(2), {peer()}}}});
+    return pick<LinkMessage>(
+        {Unfit{}, LacksStroke{channel(), origin(), number()}, HashWanted{channel(), origin(), number()},
+         HashFound{channel(), origin(), number(), random_()}, Uncounted{}, DroppingCopies{{drawing()}},
+         MayDropCopies{request(), random_()}, DropCopies{request(), random_()}, NodesGivenUp{random_(), {peer()}},
+         Stored{random_() % 100}, LossReport{one_in(2), {number(), one_in(2), {peer()}}}});
   }
 
   LinkMessage about_clients() {

@@ -171,14 +171,14 @@ TEST(Readiness, ANodeIsNotReadyUntilThePeersThatAnswerItCallBack) {
   }
   nodes.up = peers;
   nodes.run(10'000);
-  EXPECT_EQ(nodes.core->status().not_ready_reasons, std::vector<std::string>{});
+  EXPECT_EQ(texts_of(nodes.core->status().not_ready_reasons), std::vector<std::string>{});
 }
 
 TEST(Readiness, ANodeThatReachesNobodyBecomesReady) {
   ThreeNodes nodes;
   nodes.up.clear();
   nodes.run(10'000);
-  EXPECT_EQ(nodes.core->status().not_ready_reasons, std::vector<std::string>{});
+  EXPECT_EQ(texts_of(nodes.core->status().not_ready_reasons), std::vector<std::string>{});
 }
 
 }  // namespace

@@ -51,7 +51,6 @@ class ThreeNodes {
         beat.wall_us = ms_ * 1000;
         events.emplace_back(GossipReceived{GossipMessage{peer, "aaaaaaaa", beat}});
         PeerAnswered answer = answer_of(peer, core->hello().list_hash);
-        answer.hello.profile.capabilities = capabilities;
         events.emplace_back(answer);
         events.emplace_back(PeerDialled{answer.hello, {}, false});
       }
@@ -74,7 +73,6 @@ class ThreeNodes {
 
   std::unique_ptr<IndexedCore> core;
   std::vector<NodeId> up{"ws1", "ws2"};
-  std::uint64_t capabilities = kCapabilities;  ///< of the peers
 
  private:
   MonotonicMs ms_ = 1000;

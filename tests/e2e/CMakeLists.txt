@@ -11,10 +11,11 @@ add_test(NAME e2e.install
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR} -P ${CMAKE_SOURCE_DIR}/web/npm_ci.cmake)
 set_tests_properties(e2e.install PROPERTIES FIXTURES_SETUP e2e_packages LABELS e2e TIMEOUT 300 COST 100)
 
-# e2e_test(NAME [option of inkmesh_js_test...]): NAME.test.mjs, with the labels `e2e` and `e2e_FOLDER`.
+# e2e_test(NAME [option of inkmesh_js_test...]): NAME.test.mjs, with the labels `e2e` and `e2e_FOLDER`. A test that runs the program of
+# a release names its fixture from tests/compat/CMakeLists.txt.
 function(e2e_test name)
   get_filename_component(subject ${CMAKE_CURRENT_SOURCE_DIR} NAME)
-  inkmesh_js_test(e2e.${name} ${name}.test.mjs ${ARGN} LABELS e2e e2e_${subject} FIXTURES e2e_packages released)
+  inkmesh_js_test(e2e.${name} ${name}.test.mjs ${ARGN} LABELS e2e e2e_${subject} FIXTURES e2e_packages)
 endfunction()
 
 foreach(subject access back_ends board browsers clients cluster commands editors operations overload pad storage yjs)

@@ -55,6 +55,7 @@ export class Nginx {
     const file = path.join(folder, 'nginx.conf');
     const servers = (_, options) => hosts.map(({ address, port }) => `        server ${address}:${port}${options}\n`).join('');
     const text = (await shipped('nginx.conf'))
+      .replace('listen 80;', 'listen 8080;')
       .replace('listen 443 ', `listen ${NGINX_PORT} `)
       .replace('/etc/nginx/draw.example.org.pem', certificate)
       .replace('/etc/nginx/draw.example.org.key', key)

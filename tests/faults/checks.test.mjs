@@ -159,7 +159,7 @@ it('finds the same in the answer to a long poll', async () => {
   const live = { type: 'live', complete: true };
   const read = (...messages) => {
     const block = (message) => `data: ${JSON.stringify(message)}\n${message.type === 'deleted' ? '' : 'id: {}\n'}\n`;
-    const call = async () => ({ status: 200, bytes: Buffer.from(messages.map(block).join('')) });
+    const call = async () => ({ status: 200, text: messages.map(block).join('') });
     return found(new Notes(world).read({ ...startNode(), call }, note, poll));
   };
   assert.equal(await read({ type: 'stroke', data: 0 }, live), '');
@@ -169,16 +169,16 @@ it('finds the same in the answer to a long poll', async () => {
 });
 
 /** A reader of the channel `c` with a mock EventSource. Its functions return the violations that an event causes. */
-function mockReader(test, { isBesideRelease = false } = {}) {
+function mockReader(test) {
   Object.assign(world, { readerUrls: ['https://balancer'], balancer: {} });
   const source = { readyState: 2, close() {} };
-  const readers = Object.assign(new Readers(world), { isBesideRelease });
+  const readers = new Readers(world);
   const reader = new Reader({ readers, name: 'r', channel: 'c', start: 0, open: () => source });
   test.after(() => reader.end());
   reader.on('message', (message) => checker.received(reader, message));
   const receive = (message, id) =>
     found(source.onmessage({ data: JSON.stringify({ channel: 'c', ...message }), lastEventId: JSON.stringify(id) }));
-  return { reader, receive, fail: (code) => found(source.onerror({ code })) };
+  return { reader, receive, receiveEmpty: () => found(source.onmessage({ data: '' })), fail: (code) => found(source.onerror({ code })) };
 }
 
 it('finds a stream with a wrong id, one that resumes elsewhere, and one that is complete too early', async (test) => {
@@ -194,11 +194,14 @@ it('finds a stream with a wrong id, one that resumes elsewhere, and one that is 
   assert.match(await live(), /2 was acknowledged before the request/);
 });
 
+it('finds a client that dispatches an empty message', async (test) => {
+  assert.match(await mockReader(test).receiveEmpty(), /without data/);
+});
+
 it('finds a stream that is refused without a reason', async (test) => {
   const unauthorized = { type: 'error', code: 'unauthorized' };
   assert.match(await mockReader(test).fail(400), /refused: status 400/);
   assert.match(await mockReader(test).fail(404), /refused: status 404/);
-  assert.equal(await mockReader(test, { isBesideRelease: true }).fail(404), '');
   assert.match(await mockReader(test).fail(410), /ended as deleted/);
   assert.match(await mockReader(test).receive({ type: 'deleted' }), /ended as deleted/);
   assert.match(await mockReader(test).receive(unauthorized), /ended as revoked/);

@@ -141,6 +141,19 @@ export class Host extends Node {
     return (await this.access.call(`${this.admin}/readyz`, { timeoutMs: ANSWER_MS })).status === 200;
   }
 
+  /** Waits for the first start. The error says what the node waits for, because a run's folder may be gone when somebody reads it. */
+  async firstReady() {
+    try {
+      await Promise.race([
+        until(`${this.id} is ready`, () => this.isReady()),
+        this.child.exited.then(({ code }) => Promise.reject(new Error(`${this.id} has ended with ${code} before it was ready`))),
+      ]);
+    } catch (error) {
+      const status = await this.status().then(({ reasons, peers }) => JSON.stringify({ reasons, peers }), ({ message }) => message);
+      throw new Error(`${error.message}\n${status}\n${this.child.stderr.slice(-2_000)}`, { cause: error });
+    }
+  }
+
   pause() {
     this.paused = true;
     super.pause();

@@ -1,18 +1,21 @@
 // The production set-up has the cluster file, the node keys and the token secret that `inkmesh init` writes. tests/package runs its installers.
 import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { inkmesh } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
-import { SETUPS, endOfFile } from './setup.mjs';
+import { PORTS, SETUPS, endOfFile } from './setup.mjs';
 
 const NAME = 'draw.example.org';
 const ENTRY = /^ {2}- id: (\w+)\n(?: {4}.*\n)+/gm;
+const ADMIN_PORT = /(?<=admin: .*:)\d+/;
 const KEY = /(?<=key: )".*"/;
 
-/** Installs the keys of all machines, also of those that join later. Returns the text of the cluster file. */
+/**
+ * Installs the keys of all machines, also of those that join later. Returns the text of the cluster file. The release that the nodes
+ * start with writes it, because an older node refuses the keys that a newer `init` adds.
+ */
 export async function runInit({ lab, hosts, access }) {
   const args = ['init', NAME, ...hosts.map(({ address }) => address), '--balancer', lab.outside];
-  const { code, stderr } = await run(inkmesh, args, { cwd: lab.folder });
+  const { code, stderr } = await run(hosts[0].program, args, { cwd: lab.folder });
   if (code !== 0) throw new Error(`inkmesh ${args.join(' ')}: ${stderr}`);
   const folder = path.join(lab.folder, NAME);
   const text = await readFile(path.join(folder, 'cluster.yaml'), 'utf8');
@@ -29,12 +32,12 @@ export async function runInit({ lab, hosts, access }) {
 export function editedInitFile({ initFile, members, lab, access, balancer, settings }) {
   const editEntry = (entry, id) => {
     const host = members.find((member) => member.id === id);
-    return host ? entry.replace(/"[\d.]+:/g, `"${host.address}:`).replace(KEY, `[${host.publicKeys.join(', ')}]`) : '';
+    return host ? entry.replace(/"[\d.]+:/g, `"${host.address}:`).replace(ADMIN_PORT, PORTS.admin).replace(KEY, `[${host.publicKeys.join(', ')}]`) : '';
   };
   const edited = initFile
     .replace(ENTRY, editEntry)
     .replace(/^ {4}- .*token\.secret.*\n/m, access.issuers.map(({ yaml }) => `    - ${yaml}\n`).join(''))
-    .replace(/^ {2}sign_in:.*\n/m, '') // a back end signs all tokens here, and the nodes of an upgrade begin as 0.4.0, which refuses this key
+    .replace(/^ {2}sign_in:.*\n/m, '') // a back end signs all tokens here
     .replaceAll(`https://${NAME}`, balancer.http)
     .replace('/etc/inkmesh', lab.folder)
     .replace('/var/lib/inkmesh/{node}', `${lab.folder}/{node}/store`);

@@ -168,6 +168,7 @@ function report(verdict, folder) {
   for (const [kind, counts] of Object.entries(verdict.readers ?? {})) {
     print(`  ${kind} readers: ${Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(', ')}`);
   }
+  if (verdict.readers && !process.env.INKMESH_HTTPX_PYTHON) print('  httpx_stream readers: left out, because INKMESH_HTTPX_PYTHON is not set');
   for (const counts of verdict.blocked_clients ?? []) {
     const parts = Object.entries(counts).map(([transport, { acks, strokes }]) => `${acks} acks and ${strokes} strokes over ${transport}`);
     print(`  a library client with blocked WebSockets: ${parts.join(', ')}`);
@@ -198,6 +199,11 @@ function reportSamples(all) {
   }
 }
 
+function mayNeedRelease({ kubernetes, steps, mistakes, steady, stay, procedures }) {
+  if (kubernetes) return steps?.includes('upgrade') || mistakes?.includes('released');
+  return !steady && !stay && (procedures?.includes('upgrade') ?? true);
+}
+
 async function main() {
   const wanted = options();
   if (wanted.help) {
@@ -216,6 +222,8 @@ async function main() {
     process.stderr.write(`scripts/faults: cannot run here: ${obstacle}\n`);
     return SKIPPED;
   }
+  // A build may need the network.
+  if (mayNeedRelease(wanted)) (await import('../compat/released.mjs')).providePrograms();
   await enterOwnNetwork();
   // Imported here because they need npm packages, which --help and --list do not.
   const [{ Run }, { PermanentFaultRun }, { SteadyRun }] = await Promise.all([import('./run.mjs'), import('./permanent.mjs'), import('./steady.mjs')]);

@@ -21,8 +21,7 @@ it('the production set-up is the most likely one, and every setting varies', () 
 it('a seed decides the rounds, which use every procedure and fault, and lose at most one disk each', () => {
   assert.deepEqual(plan(5), plan(5));
   const rounds = seeds.flatMap(plan);
-  const possible = Object.keys(PROCEDURES).filter((name) => name !== 'upgrade' || PROCEDURES.upgrade.isPossible());
-  assert.deepEqual(new Set(rounds.map(({ procedure }) => procedure)), new Set(possible));
+  assert.deepEqual(new Set(rounds.map(({ procedure }) => procedure)), new Set(Object.keys(PROCEDURES)));
   assert.deepEqual(
     new Set(rounds.flatMap(({ faults }) => faults.map(({ kind }) => kind))),
     new Set(Object.keys(FAULTS)),

@@ -331,10 +331,5 @@ export const PROCEDURES = {
     allowsDiskLoss: true,
     hasNoSubject: true,
   },
-  // The released program is kept only for amd64.
-  upgrade: {
-    summary: 'a rolling upgrade from the previous release',
-    run: upgrade,
-    isPossible: () => process.arch === 'x64',
-  },
+  upgrade: { summary: 'a rolling upgrade from the previous release', run: upgrade },
 };

@@ -1,5 +1,5 @@
-// An app that follows a channel with a stock EventSource (docs/reference/protocol.md). The EventSource reconnects by itself with
-// Last-Event-ID. It gives up after an HTTP error, and the app then opens a new one with the last id as its cursor.
+// An app that follows a channel with a stock EventSource or a library in its place (docs/reference/protocol.md). That reconnects by itself
+// with the last id. It gives up after an HTTP error, and the app then opens a new one with the last id as its cursor.
 import { EventEmitter } from 'node:events';
 import { sameCursor } from '../e2e/support/checker.mjs';
 import { entriesOf } from '../e2e/support/events.mjs';
@@ -18,7 +18,7 @@ export class Reader extends EventEmitter {
   strokes = [];
   /** The cursor that follows from `subscribed` and those strokes. */
   position = {};
-  /** How often it was subscribed again by Last-Event-ID, was reopened with a cursor, and got a stroke. */
+  /** How often it was resumed by its EventSource, was reopened with a cursor, and got a stroke. */
   counts = { resumed: 0, reopened: 0, strokes: 0 };
   wanted = true;
   /** The number of `subscribed` events. */
@@ -33,7 +33,7 @@ export class Reader extends EventEmitter {
   #attempts = 0;
   #errors = 0;
   #timer;
-  /** What was true when the current source was opened: {signer, isBesideRelease}, and `hasId` once it has an id to send. */
+  /** What was true when the current source was opened: {signer}, and `hasId` once it has an id to send. */
   #opened;
   /** A tick before the latest request. */
   #askedAt;
@@ -82,7 +82,7 @@ export class Reader extends EventEmitter {
       attempt: `${this.name}.${++this.#attempts}`,
     });
     this.url = readerUrls[this.at % readerUrls.length];
-    this.#opened = { signer: access.signer, isBesideRelease: this.readers.isBesideRelease };
+    this.#opened = { signer: access.signer };
     this.#askedAt = checker.tick();
     this.#errors = 0;
     const source = this.open(`${this.url}/channels/${this.channel}/events?${query}`);
@@ -100,6 +100,10 @@ export class Reader extends EventEmitter {
   }
 
   #received({ data, lastEventId }) {
+    if (!data) {
+      this.#violation('it has dispatched a message without data');
+      return;
+    }
     const message = JSON.parse(data);
     const { type } = message;
     this.#errors = 0;
@@ -134,9 +138,7 @@ export class Reader extends EventEmitter {
     this.#askedAt = after;
     this.emit('answered');
     if (hasGivenUp || !this.polls) this.#note({ state: hasGivenUp ? 'gave up' : 'reconnects', status: code });
-    // Nodes of the previous release do not know the route, or do not look for a token in its URL.
-    const isUnknownRoute = this.#opened.isBesideRelease && [401, 404].includes(code);
-    if (code !== undefined && !TRANSIENT.includes(code) && !isUnknownRoute)
+    if (code !== undefined && !TRANSIENT.includes(code))
       this.#refused({ 401: 'unauthorized', 410: 'deleted' }[code], `status ${code}`);
     if (this.wanted && (hasGivenUp || (!this.world.balancer && ++this.#errors >= ERRORS_MAX))) this.#reopen();
   }

@@ -1,13 +1,14 @@
 // One run: clients use a cluster while the operator and the faults of each round act on it. Then the final checks run.
 import { mkdir, copyFile, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { unpackProgram } from '../compat/released.mjs';
+import { inkmeshReleased } from '../compat/released.mjs';
 import { inkmesh } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
 import { Access } from './access.mjs';
 import { Chromium } from './chromium.mjs';
 import { FaultChecker, Drawer } from './clients.mjs';
 import { FAULTS } from './faults.mjs';
+import { HttpxSources } from './httpx_sources.mjs';
 import { Injector } from './injector.mjs';
 import { Journal } from './journal.mjs';
 import { Lab } from './lab.mjs';
@@ -57,8 +58,7 @@ export class Run {
     this.journal.note('run', { seed: this.seed, nodes: this.ids, settings: this.settings, length_ms: this.lengthMs, began: new Date() });
     this.checker = new FaultChecker({ ack: this.settings.ack, journal: this.journal });
     const shim = await buildShim(this.lab.folder);
-    const program = this.rounds[0].procedure !== 'upgrade' ? inkmesh
-      : process.env.INKMESH_RELEASED_BIN ?? await unpackProgram(path.join(this.lab.folder, 'released'));
+    const program = this.rounds[0].procedure === 'upgrade' ? inkmeshReleased : inkmesh;
     this.world = new World({
       lab: this.lab, ids: this.ids, shim, journal: this.journal, checker: this.checker, settings: this.settings, program,
       access: await Access.create(this.lab, this.settings),
@@ -99,7 +99,8 @@ export class Run {
     const random = new Random(this.seed ^ 0x10ad);
     this.chromium = new Chromium();
     await this.chromium.start(world);
-    this.readers = new Readers(world, new Random(this.seed ^ 0x55e), this.chromium);
+    if (process.env.INKMESH_HTTPX_PYTHON) this.httpx = new HttpxSources(process.env.INKMESH_HTTPX_PYTHON, world);
+    this.readers = new Readers(world, new Random(this.seed ^ 0x55e), this.chromium, this.httpx);
     world.readers = this.readers;
     const notes = new Notes(world, random);
     this.removals = new Removals(world, random);
@@ -304,6 +305,7 @@ export class Run {
     await this.preparing?.catch(() => {}); // go() reports the error; wait, because a half-finished setup cannot be removed
     await this.world?.stop();
     await this.chromium?.stop();
+    await this.httpx?.stop();
     if (this.journal) {
       await writeTimeline(path.join(this.folder, 'timeline.html'), this);
       await this.journal.end();

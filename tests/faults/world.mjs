@@ -119,7 +119,7 @@ export class World {
       host.start();
     }
     await Promise.all(this.members.map(async (host) => {
-      await until(`${host.id} is ready`, () => host.isReady());
+      await host.firstReady();
       this.journal.note('node', { node: host.id, state: 'ready', start: host.starts });
     }));
     await this.directClients();

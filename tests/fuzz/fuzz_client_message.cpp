@@ -65,8 +65,19 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const auto text = fuzz::text_of(bytes, size);
   const auto parsed = fuzz::within(kGrowth, size, [&] { return wire::parse_request(text); });
   std::visit([](const auto& request) { check(request); }, parsed);
-  const auto body = fuzz::within(kGrowth, size, [&] { return wire::parse_http_publish("c", text); });
-  if (const auto* publish = std::get_if<Publish>(&body)) {
+  auto signal = fuzz::within(kGrowth, size, [&] { return wire::parse_http_signal("c", text); });
+  if (auto* sent = std::get_if<SignalSent>(&signal)) {
+    expect(sent->signal.client.empty() || valid_client(sent->signal.client));
+    sent->signal.client.clear();
+    check(*sent);
+  }
+  auto body = fuzz::within(kGrowth, size, [&] { return wire::parse_http_publish("c", text); });
+  if (auto* publish = std::get_if<Publish>(&body)) {
+    // The route chooses both.
+    if (publish->client.empty() && publish->op == 0) {
+      publish->client = "http";
+      publish->op = 1;
+    }
     check(*publish);
     if (!publish->data.empty()) check_data(publish->data);
     expect(valid_client(publish->client));

@@ -18,8 +18,17 @@ using fuzz::expect;
 using server::HttpReader;
 using State = HttpReader::State;
 
+/// Its bodies have the limit that the reader is given.
+const server::Routes kRoutes = {{"POST",
+                                 "/documents/*",
+                                 server::kAnyone,
+                                 server::TokenFrom::header,
+                                 {{0, "the limit"}},
+                                 server::ServerAnswer::health}};
+
 std::vector<std::string> requests_in(std::string_view text, std::size_t piece) {
   HttpReader reader;
+  reader.set_limits(kRoutes, LimitSettings().document_message_bytes);
   std::vector<std::string> requests;
   while (!text.empty() && reader.state() != State::refused) {
     reader.read(text.substr(0, piece));
@@ -27,7 +36,8 @@ std::vector<std::string> requests_in(std::string_view text, std::size_t piece) {
     for (; reader.state() == State::complete; reader.next()) {
       expect(reader.body_left() == 0 && reader.body_bytes() <= LimitSettings().document_message_bytes);
       expect(server::normal_target(reader.request().get_uri()) == reader.request().get_uri());
-      server::HttpResponse response = server::refusal_of_headers(reader.request()).value_or(server::HttpResponse());
+      server::HttpResponse response =
+          server::refusal_of_headers(reader.request(), reader.route()).value_or(server::HttpResponse());
       server::apply_conditions(reader.request(), response);
       expect(response.body.empty() == (response.status < 400));
       requests.push_back(reader.request().get_method() + reader.request().get_uri() + reader.take_body());
@@ -47,7 +57,7 @@ void check_chunks(std::string_view text, std::size_t piece) {
     chunks << std::hex << text.substr(at, piece).size() << "\r\n" << text.substr(at, piece) << "\r\n";
   constexpr std::size_t bytes_max = 200;
   HttpReader reader;
-  reader.set_document_bytes_max(bytes_max);
+  reader.set_limits(kRoutes, bytes_max);
   reader.read(head + chunks.str() + "0\r\n\r\n");
   expect(reader.body_bytes() <= bytes_max);
   expect(text.size() > bytes_max ? reader.status() == 413

@@ -5,13 +5,18 @@
 #include <utility>
 
 #include "model/revocation_stroke.h"
-#include "node/http/http_routes.h"
+#include "node/http/report_routes.h"
 #include "server/http.h"
 #include "server/limits.h"
+#include "services/files/file_routes.h"
+#include "services/listings/listing_routes.h"
+#include "services/rooms/room_routes.h"
+#include "services/tokens/revocation_calls.h"
+#include "services/yjs/clocks.h"
 #include "target.h"
 #include "wire/client_codec.h"
 #include "wire/mesh_codec.h"
-#include "yjs/clocks.h"
+#include "wiring/dispatch.h"
 
 namespace {
 
@@ -35,11 +40,13 @@ void check(const server::HttpResponse& response) {
   expect(refusal != nullptr && refusal->message.rfind("type must be", 0) == 0);
 }
 
-void check(node::Report /*report*/) {}
+void check(const node::ReportWanted& wanted) {
+  expect(wanted.conn == kConn);
+}
 
 /// Peers must be able to decode the question, or they would end their links.
-void check(const surveys::Request& request) {
-  const Frame frame{{SurveyQuestion{1, surveys::question_for(request, "ws1", 3)}}};
+void check(const node::SurveyWanted& wanted) {
+  const Frame frame{{SurveyQuestion{1, surveys::question_for(wanted.request, "ws1", 3)}}};
   expect(wire::decode_frame(wire::encode(frame)).has_value());
 }
 
@@ -59,6 +66,10 @@ void check(const node::LoadFile& file) {
   expect(file.conn == kConn && valid_channel(file_channel(file.drawing, file.name)));
 }
 
+void check(const node::RemoveFile& file) {
+  expect(file.conn == kConn && is_file(file_channel(file.drawing, file.name)) && !file.caller.empty());
+}
+
 void check(const node::StoreDocument& document) {
   expect(document.conn == kConn && valid_client_channel(document.drawing) && document.update != nullptr);
 }
@@ -75,16 +86,6 @@ void check(const node::RevocationCall& call) {
   const RevokedTokens& tokens = call.tokens;
   expect(call.conn == kConn && call.until_s > 0 && tokens.before_s >= 0);
   expect(tokens.token_id.empty() ? valid_user(tokens.user) && tokens.before_s > 0 : tokens.user.empty());
-}
-
-/// Without `auth` the body of a revocation is not read. The same bytes also stand for the data of a peer's stroke.
-void check_as_revocation(server::HttpRequest request) {
-  auto rights = std::make_shared<Rights>();
-  rights->add("*", Right::admin);
-  request.access.rights = std::move(rights);
-  std::visit([](const auto& read) { check(read); }, node::read_revocation(request));
-  if (const auto revocation = core::revocation_in(request.body))
-    expect(core::revocation_data(*revocation) == request.body);
 }
 
 void check(const StartAt& start) {
@@ -110,6 +111,9 @@ void check(const server::FollowEvents& follow) {
 
 void check(const Event& event) {
   if (const auto* publish = std::get_if<Publish>(&event)) return check(*publish);
+  if (const auto* sent = std::get_if<SignalSent>(&event))
+    return expect(valid_client_channel(sent->channel) && valid_client(sent->signal.client) &&
+                  !sent->signal.data.empty());
   if (const auto* ask = std::get_if<HistoryRequest>(&event)) return check(*ask);
   check(std::get<DeleteChannel>(event));
 }
@@ -117,6 +121,35 @@ void check(const Event& event) {
 template <typename Request>
 void check(server::Allowed<Request>& request) {
   check(request.take());
+}
+
+template <typename... Requests>
+void check_one_of(server::ServiceRequest& request) {
+  const auto checks = [](const auto* one) {
+    if (one != nullptr) check(*one);
+    return one != nullptr;
+  };
+  expect((checks(request.as<Requests>()) || ...));
+}
+
+void check(server::ServiceRequest& request) {
+  check_one_of<node::ReportWanted, node::SurveyWanted, node::StoreFile, node::LoadFile, node::RemoveFile,
+               node::StoreDocument, node::LoadDocument, node::RevocationCall>(request);
+}
+
+void check_action(server::HttpAction action) {
+  std::visit([](auto& what) { check(what); }, action);
+}
+
+/// Without `auth` the body of a revocation is not read. The same bytes also stand for the data of a peer's stroke.
+void check_as_revocation(server::HttpRequest request) {
+  auto rights = std::make_shared<Rights>();
+  rights->add("*", Right::admin);
+  request.access.rights = std::move(rights);
+  if (const auto revocation = core::revocation_in(request.body))
+    expect(core::revocation_data(*revocation) == request.body);
+  request.target = "/revocations";
+  check_action(node::route(std::move(request)));
 }
 
 }  // namespace
@@ -141,11 +174,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   request.target = line;
   request.body = rest;
   request.last_event_id = rest;
-  if (const auto own = server::route_http(request.method, request.target, rest, files)) check(*own);
+  if (const auto* const own = server::find_page(request.target, rest, files)) check(*own);
   check_as_revocation(request);
   const fuzz::Growth growth = line.find("/documents/") == std::string_view::npos ? kGrowth : kDocumentGrowth;
   auto action = fuzz::within(growth, size, [&] { return node::route(std::move(request)); });
-  std::visit([](auto& what) { check(what); }, action);
+  check_action(std::move(action));
 
   if (server::valid_websocket_key(line)) expect(line.size() == 24);
   return 0;

@@ -3,10 +3,11 @@
 #include <string>
 
 #include "access/sign_in.h"
-#include "node/http/http_routes.h"
 #include "one_secret.h"
 #include "server/sign_in_gate.h"
+#include "services/tokens/revocation_calls.h"
 #include "target.h"
+#include "wiring/dispatch.h"
 
 namespace {
 
@@ -36,7 +37,7 @@ void check_link(const std::string& answer) {
   expect(link->user == nullptr && !access::is_personal(*link));
 }
 
-node::HttpAction ask(const char* method, std::string_view target, std::string_view body, const std::string& user) {
+server::HttpAction ask(const char* method, std::string_view target, std::string_view body, const std::string& user) {
   static const access::TokenPtr admin = std::get<access::TokenPtr>(
       checker()->check(checker()->sign(R"({"aud":"inkmesh","exp":1800000060,"channels":{"*":"admin"}})"), kNow));
   server::HttpRequest request{1, method, std::string(target), std::string(body), {admin, admin->rights}};
@@ -52,8 +53,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const std::string_view text = fuzz::text_of(bytes, size);
   auto body = text;
   const std::string_view target = fuzz::cut(body, '\n');
-  const node::HttpAction link = ask("POST", "/links", body, {});
-  if (const auto* reset = std::get_if<node::RevocationCall>(&link)) {
+  server::HttpAction link = ask("POST", "/links", body, {});
+  if (const auto* reset = node::for_service<node::RevocationCall>(link)) {
     check_link(reset->reset.value().answer);
   } else if (const auto& answer = std::get<server::HttpResponse>(link); answer.status == 201) {
     check_link(answer.body);
@@ -63,7 +64,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (const auto door = server::front_door("GET", target)) expect(door->headers.at(0).second.rfind("boards?", 0) == 0);
 
   const std::string head = "POST /sign-in HTTP/1.1\r\n" + std::string(text) + "\r\n\r\n";
-  const auto vouched = server::vouched_user({true, false, true, head}, "X-User");
+  const auto vouched = server::vouched_user({true, false, true, head, "/sign-in"}, "X-User");
   if (const auto* user = std::get_if<std::string>(&vouched)) {
     const access::TokenPtr person = token_in(std::get<server::HttpResponse>(ask("POST", "/sign-in", {}, *user)).body);
     expect(access::is_personal(*person) && person->user->id == *user);

@@ -3,8 +3,8 @@
 #include <string>
 #include <variant>
 
+#include "services/yjs/awareness.h"
 #include "target.h"
-#include "yjs/awareness.h"
 
 namespace {
 

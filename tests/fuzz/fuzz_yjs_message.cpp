@@ -4,8 +4,8 @@
 #include <type_traits>
 #include <variant>
 
+#include "services/yjs/messages.h"
 #include "target.h"
-#include "yjs/messages.h"
 
 namespace {
 

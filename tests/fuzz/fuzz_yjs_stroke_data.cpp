@@ -1,8 +1,8 @@
 // The data of strokes in the channel of a document, one a line. Released programs may have drawn there.
 #include <string>
 
+#include "services/yjs/stroke_data.h"
 #include "target.h"
-#include "yjs/stroke_data.h"
 
 namespace {
 

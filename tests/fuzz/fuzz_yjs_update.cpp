@@ -8,16 +8,16 @@
 #include <variant>
 #include <vector>
 
+#include "services/yjs/combine.h"
+#include "services/yjs/compact.h"
+#include "services/yjs/derived_deletions.h"
+#include "services/yjs/merge_plan.h"
+#include "services/yjs/outline.h"
+#include "services/yjs/reference.h"
+#include "services/yjs/summary.h"
+#include "services/yjs/update.h"
+#include "services/yjs/update_reader.h"
 #include "target.h"
-#include "yjs/combine.h"
-#include "yjs/compact.h"
-#include "yjs/derived_deletions.h"
-#include "yjs/merge_plan.h"
-#include "yjs/outline.h"
-#include "yjs/reference.h"
-#include "yjs/summary.h"
-#include "yjs/update.h"
-#include "yjs/update_reader.h"
 
 namespace {
 

@@ -46,7 +46,7 @@ class Scripts(unittest.TestCase):
         for line in (*(f'{name} --bogus' for name in SCRIPTS), 'build -v', 'build release --bogus', 'demo --nodes 5 --node=3',
                      'format --check --bogus', 'format README.md', 'install --build --bogus', 'lint absent.py', 'package deb',
                      'test --quick --bogus', 'test --quick --soak', 'test --preset', 'test -R Cursor --verbos', 'test quick',
-                     'test -L', 'test -R -j2', 'test --tests-regex=', 'test -L stoer', 'test -L e2e_stoer'):
+                     'test -L', 'test -R -j2', 'test --tests-regex=', 'test -L stoer', 'test -L foreach', 'test -L e2e_stoer'):
             with self.subTest(line):
                 done, calls = self.call(*f'scripts/{line}'.split())
                 self.assertEqual((done.returncode, done.stdout, calls), (2, '', ''), done.stderr)

@@ -44,8 +44,11 @@ class AllFiles(unittest.TestCase):
         unlisted = []
         for path in texts:
             if path.startswith('tests/') and path.endswith('_test.cpp'):
-                _, folder, source = path.split('/', 2)
-                words = texts[f'tests/{folder}/CMakeLists.txt'].split()
+                folder = os.path.dirname(path)
+                while f'{folder}/CMakeLists.txt' not in texts:
+                    folder = os.path.dirname(folder)
+                source = os.path.relpath(path, folder)
+                words = texts[f'{folder}/CMakeLists.txt'].split()
                 if 'SOURCES' in words and source not in words:
                     unlisted.append(path)
         self.assertEqual(unlisted, [], 'these tests are never built')
@@ -75,8 +78,8 @@ class EachRule(unittest.TestCase):
         self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "core/parts.h"\n')
         self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "../parts.h"\n')
         self.refuses(rules.dependencies, 'src/store/lmdb/lmdb_env.h', '#include "core/cluster/turn.h"\n')
-        self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "core/cluster/turn.h"\n')
-        self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "server/limits.h"\n')
+        self.refuses(rules.dependencies, 'src/services/documents/documents.h', '#include "core/cluster/turn.h"\n')
+        self.refuses(rules.dependencies, 'src/services/documents/documents.h', '#include "server/limits.h"\n')
         self.refuses(rules.dependencies, 'src/access/token.cpp', '#include "wire/frames.h"\n')
         self.refuses(rules.dependencies, 'src/base/ring.h', '#include "model/gaps.h"\n')
         for line in ('#include <store/verifier.h>', '#include"store/verifier.h"', '#include<wire/mesh_codec.h>',

@@ -97,6 +97,11 @@ class AllFiles(unittest.TestCase):
         if broken := broken_links(files):
             self.fail('\n' + '\n'.join(broken))
 
+    def test_the_index_lists_every_page_of_the_manual(self) -> None:
+        listed = {target for _, target, _ in references('docs/README.md', (ROOT / 'docs/README.md').read_text())}
+        pages = {path.relative_to(ROOT).as_posix() for path in ROOT.glob('docs/**/*.md')}
+        self.assertEqual(pages - listed, set(), "add these to docs/README.md, which is also the site's navigation")
+
 
 class TheCheck(unittest.TestCase):
     def broken(self, text: str, path: str = 'docs/apps/a.md') -> list[str]:

@@ -33,27 +33,37 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'store': ('store/wal',),
     'wire': (),
     'access': (),
-    'http_client': ('access/openssl.h',),
-    'yjs': ('access/encoding.h',),
+    'http_client': ('access/certificate.h', 'access/openssl.h', 'access/tls.h'),
+    'services/yjs': ('access/encoding.h',),
     'net': ('access',),
     'mesh': ('net', 'wire'),
-    'server': ('net', 'wire', 'yjs', 'documents/document_requests.h'),
+    'server': ('net', 'wire'),
     'config': (),
-    'documents': ('yjs',),
-    'surveys': (),
+    'services/documents': ('services/yjs', 'node/status/document_stats.h'),
+    'services/surveys': (),
     'node/process': ('config',),
-    'node/status': ('node/process', 'server', 'documents', 'surveys', 'store', 'mesh'),
-    'node/http': ('node/status', 'web/embedded_files.h'),
-    'node/webhooks': ('node/status', 'http_client', 'node/node.h'),
-    'node': ('node/http', 'node/webhooks'),
-    'cli/common': ('access', 'http_client', 'yjs', 'config', 'node/node.h', 'node/process/process.h', 'node/process/version.h'),
+    'node/status': ('node/process', 'server', 'store', 'mesh'),
+    'node/http': ('node/status',),
+    'node': ('node/http',),
+    'services/backups': ('node',),
+    'services/files': ('node',),
+    'services/listings': ('services/backups', 'services/documents', 'services/surveys'),
+    'services/pages': ('server', 'web/embedded_files.h'),
+    'services/public_address': ('node', 'http_client'),
+    'services/rooms': ('node', 'services/documents'),
+    'services/tokens': ('node', 'services/yjs'),
+    'services/webhooks': ('node', 'http_client', 'services/surveys'),
+    'wiring': ('services/files', 'services/listings', 'services/pages', 'services/public_address', 'services/rooms', 'services/tokens',
+               'services/webhooks'),
+    'cli/common': ('access', 'http_client', 'services/yjs', 'config', 'node/node.h', 'node/process/process.h', 'node/process/version.h'),
     'cli/formats': ('cli/common',),
     'cli/drawings': ('cli/formats',),
-    'cli/admin': ('cli/common', 'node/process/host_names.h'),
+    'cli/admin': ('cli/common', 'wiring/wiring.h', 'node/process/host_names.h', 'node/status/backup_record.h'),
     'cli/init': ('cli/common', 'node/process/host_names.h'),
+    'cli/apply': ('cli/init', 'cli/admin'),
     'cli/dev': ('cli/common', 'server/http_reader.h'),
     'cli/backup': ('cli/drawings', 'cli/admin', 'store', 'wire', 'node/status/backup_record.h'),
-    'cli': ('cli/backup', 'cli/drawings', 'cli/admin', 'cli/dev', 'cli/init'),
+    'cli': ('cli/backup', 'cli/drawings', 'cli/admin', 'cli/dev', 'cli/apply'),
     '': ('cli/program.h',),
 }
 
@@ -73,7 +83,7 @@ LIBRARIES = {
 
 # The core has no clocks, random numbers, threads, sockets or files. (The simulator checks that it does not depend on the
 # order of hash tables: the same seed gives the same trace.)
-PURE_FOLDERS = ('core/', 'model/', 'surveys/')
+PURE_FOLDERS = ('core/', 'model/', 'services/surveys/')
 IMPURE_HEADERS = re.compile(
     r'<(chrono|ctime|time\.h|random|thread|mutex|shared_mutex|condition_variable|future|atomic|stop_token|semaphore|'
     r'barrier|latch|fstream|filesystem|iostream|unistd\.h|fcntl\.h|pthread\.h|sys/.*|netinet/.*|arpa/.*|poll\.h)>')
@@ -90,7 +100,7 @@ PRIVATE_WORDS = re.compile(
 PLAIN_FOLDERS = ('src/', 'include/', 'web/', 'docs/', 'tests/', 'scripts/', 'README.md')
 # These still have such words. Remove an entry when it has none.
 PRIVATE_WORDS_LEFT = ()
-CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/config/', 'src/documents/', 'src/mesh/', 'src/node/', 'src/server/', 'src/store/')
+CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/config/', 'src/mesh/', 'src/node/', 'src/server/', 'src/services/', 'src/store/')
 UNSAFE_LMDB = re.compile(r'\bMDB_(NOSYNC|MAPASYNC|WRITEMAP|NOMETASYNC|NOLOCK)\b')
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])', re.M)
 UNREADABLE_INCLUDE = re.compile(r'^[ \t]*#[ \t]*include(?![ \t]*[<"]).*', re.M)

@@ -3,10 +3,12 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/effects.h"
+#include "services/documents/documents.h"
 #include "wire/events.h"
 
 namespace inkmesh::node::effects_test {
@@ -27,10 +29,10 @@ struct Noted : EffectSink {
     order.emplace_back("http");
     std::visit([this](const auto& any) { answers.emplace_back(any.conn, response_to(any)); }, answer);
   }
-  void tell_documents(DocumentNews&& news) override {
-    constexpr std::array<const char*, 11> names = {"subscribed", "live",  "unsubscribed", "strokes", "signals", "ack",
-                                                   "deleted",    "error", "presence",     "change",  "away"};
-    order.emplace_back(std::string("document ") + names.at(news.index()));
+  bool offer(Effect& effect) override {
+    const std::optional<DocumentNews> news = take_document_news(effect);
+    if (news) order.emplace_back(std::holds_alternative<SendAck>(*news) ? "document ack" : "document");
+    return news.has_value();
   }
   void close_client(ConnId conn, const std::string& reason) override {
     order.emplace_back("close " + std::to_string(conn) + " " + reason);
@@ -48,12 +50,6 @@ struct Noted : EffectSink {
   void submit(MeshRequest&& request) override {
     const auto* frame = std::get_if<SendFrame>(&request);
     order.emplace_back(frame == nullptr ? "mesh" : "frame " + frame->peer);
-  }
-  void take_receipts(LogsMerged&& /*merged*/) override {
-    ADD_FAILURE() << "no test merges a folder";
-  }
-  void take_relayed(RelayFromPeer&& /*relayed*/) override {
-    ADD_FAILURE() << "no test relays a message";
   }
   void write_log(const LogLine& line) override {
     order.emplace_back("log " + line.text);
@@ -155,6 +151,35 @@ TEST(Effects, StreamsShareEventsWhoseIdsAreTheCursorsAfterThem) {
       testing::EndsWith(
           "[1,   \"\\u2028\\u2028a\\u2029\\u0085\\u2028\"]}]}\nid: {\"ws1~5k2m9x1q\":2,\"ws2~h80c3jzt\":7}\n\n"));
   EXPECT_EQ(credit_bytes, 320U);
+}
+
+TEST(Effects, APlainStreamGetsTheDataAloneAndNoTextCanPassForAField) {
+  Noted noted;
+  Effects effects;
+  const ConnId conn = conn_as(ConnKind::plain, 2);
+  DeliverPlain deliver{conns({1, conn}), {}, 300};
+  for (const char* const data :
+       {R"(" a \"word\"")", R"("")", R"("a\n\nid: 1\r\nb\u2028event: x\u000bé€")", "[1,\n\"\u2028\"]"}) {
+    Stroke one = *stroke(1);
+    one.data = data;
+    deliver.events.push_back({std::make_shared<const Stroke>(one), true, false, Cursor(Cursor::Map{{"a", 1}})});
+  }
+  Stroke removal = *stroke(2);
+  removal.removes = std::make_shared<const RangeSet>(RangeSet::Entries{{"a", {{1, 1}}}});
+  deliver.events.push_back({std::make_shared<const Stroke>(removal), false, true, Cursor(Cursor::Map{{"a", 2}})});
+  effects.emplace_back(std::move(deliver));
+  effects.emplace_back(SendLive{conn, "c", {}, true});
+  apply_effects(effects, noted.buffer, noted);
+  ASSERT_THAT(noted.batches.at(0), SizeIs(2));
+  EXPECT_EQ(noted.batches[0][0].kind, ConnKind::plain);
+  EXPECT_EQ(noted.batches[0][0].credit_bytes, 300U);
+  const std::string id = "\nid: {\"a\":1}\n\n";
+  EXPECT_EQ(*wire::without_chunks(*noted.batches[0][0].frames),
+            "data:  a \"word\"" + id + "data: " + id +
+                "data: a\ndata: \ndata: id: 1\ndata: b\ndata: event: x\ndata: é€" + id + "data: [1, \"\\u2028\"]" + id +
+                "event: removed\ndata: {\"type\":\"removed\",\"removes\":{\"a\":[[1,1]]}}\nid: {\"a\":2}\n\n");
+  EXPECT_THAT(*wire::without_chunks(*noted.batches[0][1].frames),
+              testing::StartsWith("event: live\ndata: {\"type\":\"live\""));
 }
 
 TEST(Effects, AnErrorRefusesAStreamOrEndsIt) {

@@ -12,10 +12,9 @@ namespace {
 /// A request of a client that may do everything.
 template <typename Request>
 server::Allowed<Event> allowed(Request&& request) {
-  const auto read = [&] { return server::Asked<Request>(std::move(request)); };
   server::HttpRequest client;
   client.access = {};
-  return std::get<server::Allowed<Event>>(client.allow<Event>("drawing_a", read));
+  return std::get<server::Allowed<Event>>(client.allow(std::move(request)));
 }
 
 server::Allowed<Event> publish_of(std::size_t data_bytes) {

@@ -8,17 +8,22 @@ add_test(NAME package.make
   COMMAND ${NODE_JS} ${CMAKE_CURRENT_SOURCE_DIR}/packages.mjs $<$<BOOL:${INKMESH_PACKAGED}>:${CMAKE_SOURCE_DIR}/build/package>)
 set_tests_properties(package.make PROPERTIES
   FIXTURES_SETUP debian_packages
-  LABELS "package;e2e"
+  FIXTURES_REQUIRED released
+  LABELS "package;e2e;last_release"
   ENVIRONMENT INKMESH_BUILD=${CMAKE_BINARY_DIR}
   TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
   COST 100)
 
 inkmesh_js_test(package.debian package.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.rolling rolling.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
+inkmesh_js_test(package.apply apply.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.container container.test.mjs LABELS package e2e)
 inkmesh_js_test(package.compose_files compose_files.test.mjs LABELS package e2e FIXTURES e2e_packages)
 inkmesh_js_test(package.docs docs.test.mjs LABELS package e2e)
 
+if(NOT INKMESH_TOOL_TESTS)
+  return()
+endif()
 # The training of scripts/package, for a moment. Its load generator is not part of the ordinary build.
 add_test(NAME package.load_generator COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target bench_load)
 add_test(NAME package.training

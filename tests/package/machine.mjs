@@ -86,11 +86,6 @@ export class Machine {
   dpkg(what) {
     return this.inside(`dpkg --no-triggers ${what} </dev/null`);
   }
-
-  /** Installs the last release, and its libraries on a Debian that does not have them. */
-  installReleased() {
-    return this.dpkg('-i $(for deb in libraries/*; do dpkg-query -s $(basename ${deb%%_*}) 2>&1 | grep -q "ok installed" || echo $deb; done) released.deb');
-  }
 }
 
 function succeeded(script, { code, stdout, stderr }) {

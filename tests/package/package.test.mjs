@@ -1,7 +1,6 @@
 // The Debian package, from its installation to its removal, on a copy of this machine with systemd.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { withoutReleased } from '../compat/released.mjs';
 import { until } from '../e2e/support/process.mjs';
 import { Machine } from './machine.mjs';
 import { build } from './packages.mjs';
@@ -121,7 +120,7 @@ it('with a mistake in the cluster file, a start fails once and says why', async 
 });
 
 it('a copy that root has put in place of the drawings works', async () => {
-  // The steps of docs/operating/backups.md#copy-one-nodes-store.
+  // The steps of docs/operating/copies.md#copy-one-nodes-store.
   await inside(`systemctl stop inkmesh@ws1
     mkdir -p /backup && cp -r /var/lib/inkmesh/ws1 /backup/
     mv /var/lib/inkmesh/ws1 /var/lib/inkmesh/ws1.before
@@ -187,12 +186,12 @@ it('a purge leaves nothing but the backups', async () => {
   assert.equal(await traces(), tracesBefore);
 });
 
-it('an upgrade from the last release, and the return to it, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
+it('an upgrade from the last release, and the return to it, keep the drawings and the cluster file', async () => {
   const draw = async () => {
     await ready('http://127.0.0.1:8081');
     await inside(`echo '{"t":"pen"}' | inkmesh draw http://127.0.0.1:8081 drawing_test - -q`);
   };
-  await machine.installReleased();
+  await dpkg('-i released.deb');
   await inside('echo "# mine" >>/etc/inkmesh/cluster.yaml; cp /etc/inkmesh/cluster.yaml before.yaml; systemctl start inkmesh@ws1');
   await draw();
   const pid = await pidOf('ws1');

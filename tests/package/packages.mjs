@@ -12,7 +12,7 @@ import { projectRoot } from '../e2e/support/cluster.mjs';
 export const build = process.env.INKMESH_BUILD ?? path.join(projectRoot, 'build/release');
 
 /**
- * It has released.deb of the last release with its `libraries`, new.deb of this one, and next.deb, whose example of the cluster file
+ * It has released.deb of the last release, new.deb of this one, and next.deb, whose example of the cluster file
  * differs.
  */
 export const packagesFolder = process.env.INKMESH_PACKAGES ?? path.join(build, 'test_packages');
@@ -22,12 +22,12 @@ const SCRIPT = `if [ -n "$3" ]; then cp "$3"/*.deb .; else cpack --config "$1/CP
   echo '# changed' >>next/usr/share/inkmesh/cluster.yaml
   sed -i 's/^Version: .*/Version: 98.0/' new/DEBIAN/control
   sed -i 's/^Version: .*/Version: 99.0/' next/DEBIAN/control
-  dpkg-deb -R "$2/inkmesh.deb" released && cp -r "$2/libraries" .
+  dpkg-deb -R "$2/inkmesh.deb" released
   for package in released new next; do dpkg-deb -Znone -b $package $package.deb && rm -r $package; done`;
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await rm(packagesFolder, { recursive: true, force: true });
   await mkdir(packagesFolder, { recursive: true });
   const given = process.argv[2] ? path.resolve(process.argv[2]) : '';
-  execFileSync('sh', ['-ec', SCRIPT, 'sh', path.resolve(build), latest.folder, given], { cwd: packagesFolder, stdio: 'inherit' });
+  execFileSync('sh', ['-ec', SCRIPT, 'sh', path.resolve(build), latest.home, given], { cwd: packagesFolder, stdio: 'inherit' });
 }

@@ -2,7 +2,6 @@
 // are services of one machine. Each test has a machine of its own, because they mostly wait for the turns of nodes.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { withoutReleased } from '../compat/released.mjs';
 import { until } from '../e2e/support/process.mjs';
 import { Machine } from './machine.mjs';
 
@@ -77,7 +76,7 @@ describe('an upgrade of all servers at once', { concurrency: true }, () => {
   it('nodes of the last release restart one after the other, and people draw on', async () => {
     const [machine] = machines;
     const servers = new Servers(machine);
-    await (withoutReleased ? machine.dpkg('-i new.deb') : machine.installReleased());
+    await machine.dpkg('-i released.deb');
     await servers.start('http', (n) => `client: 127.0.0.1:808${n}`);
     const old = await servers.show('MainPID');
     await machine.inside('seq 1 10000 | sed "s/.*/{\\"n\\":&}/" >strokes');

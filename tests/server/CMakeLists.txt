@@ -8,6 +8,7 @@ inkmesh_test(test_server
     tls_client.cpp
     arrived_test.cpp
     back_end_test.cpp
+    backlog_test.cpp
     chunked_body_test.cpp
     client_protocol_test.cpp
     compression_test.cpp
@@ -30,12 +31,12 @@ inkmesh_test(test_server
     stop_test.cpp
     yjs_protocol_test.cpp
     tls_test.cpp
-  LINKS inkmesh_server
+  LINKS inkmesh_wiring
 )
 target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
 
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:Backlog.*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.

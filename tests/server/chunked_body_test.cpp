@@ -3,6 +3,7 @@
 #include <string>
 
 #include "server/http_reader.h"
+#include "wiring/routes.h"
 
 namespace inkmesh::server::test::chunked_body_test {
 namespace {
@@ -13,7 +14,7 @@ const std::string kHead = "POST /documents/a HTTP/1.1\r\nHost: x\r\nTransfer-Enc
 
 HttpReader after_reading(const std::string& bytes, std::size_t bytes_max = 100'000) {
   HttpReader reader;
-  reader.set_document_bytes_max(bytes_max);
+  reader.set_limits(wiring::routes(), bytes_max);
   reader.read(bytes);
   return reader;
 }

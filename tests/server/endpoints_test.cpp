@@ -1,5 +1,5 @@
 // A second kind of client beside that of docs/reference/protocol.md. It gets no messages of the core: so this class is enough, with a
-// line in ServerSettings::endpoints.
+// route.
 #include <gmock/gmock.h>
 
 #include "access/revocations.h"
@@ -30,13 +30,13 @@ class EchoProtocol : public ClientProtocol {
 };
 
 constexpr std::size_t kEchoBytesMax = 1'000;
-const Endpoint kEchoEndpoint = {
-    "/echo/*", "echo.v1", true, "binary frames with a name", kEchoBytesMax, make_protocol<EchoProtocol>};
+const Endpoint kEchoEndpoint = {"echo.v1", true, "binary frames with a name", kEchoBytesMax,
+                                make_protocol<EchoProtocol>};
 
 class Endpoints : public ServerTest {
  protected:
   Endpoints() {
-    settings.endpoints.push_back(kEchoEndpoint);
+    add_endpoint("/echo/*", kEchoEndpoint);
   }
   RawClient echo_client() {
     RawClient one = client();
@@ -82,7 +82,6 @@ TEST_F(Endpoints, EachTakesItsOwnKindOfFramesUpToItsLimit) {
 TEST_F(Endpoints, NoneTakesATokenBeforeTheRevocationsAreKnown) {
   const auto revocations = std::make_shared<access::Revocations>();
   settings.tokens = std::make_shared<const access::TokenChecker>(AuthSettings(), revocations);
-  settings.endpoints = {kJsonEndpoint, kYjsEndpoint, kHocuspocusEndpoint};
   start();
   const auto answer_to_token = [this] {
     RawClient http = client();

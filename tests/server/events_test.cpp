@@ -19,6 +19,7 @@
 namespace inkmesh::server::test::events_test {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -44,7 +45,7 @@ class EventStreams : public ServerTest {
     node.on_http = [this](HttpRequest&& request) {
       FollowEvents follow{request.conn, "d", {}, request.access};
       if (request.target.find("once") != std::string::npos) follow.poll_wait_ms = kPollMs;
-      auto allowed = request.allow<FollowEvents>("d", [&] { return Asked<FollowEvents>(follow); });
+      auto allowed = request.allow<FollowEvents>(follow);
       server->follow(std::get<Allowed<FollowEvents>>(std::move(allowed)));
       return true;
     };
@@ -61,7 +62,7 @@ class EventStreams : public ServerTest {
     reader.send_raw(request);
     const ConnId conn = subscription();
     emit(conn, EventKind::other, "subscribed");
-    EXPECT_THAT(read_until(reader, "retry: "), StartsWith("HTTP/1.1 200 OK\r\n"));
+    EXPECT_THAT(read_until(reader, "subscribed\n\n"), StartsWith("HTTP/1.1 200 OK\r\n"));
     return conn;
   }
 
@@ -95,9 +96,9 @@ TEST_F(EventStreams, TheHeadWaitsForTheFirstEventSoThatARefusalIsAnHttpError) {
   const ConnId conn = subscription();
   emit(refused, EventKind::strokes, "late");
   emit(conn, EventKind::other, "first");
-  const std::string start = read_until(reader, "retry: ");
+  const std::string start = read_until(reader, "first\n\n");
   EXPECT_THAT(start, HasSubstr("Transfer-Encoding: chunked\r\n"));
-  EXPECT_THAT(start, HasSubstr("\r\n\r\nd\r\ndata: first\n\n\r\n"));
+  EXPECT_THAT(start, ContainsRegex("\r\n\r\nb\r\nretry: [0-9]{3}\n\r\nd\r\ndata: first\n\n"));
   EXPECT_THAT(start, Not(HasSubstr("late")));
   EXPECT_EQ(server->stats().connections, 1U);
   reader.close_now();
@@ -156,7 +157,7 @@ TEST_F(EventStreams, AnIdleStreamGetsCommentsAndStays) {
   const ConnId conn = open(reader, request_for(""));
   for (MonotonicMs ms = 0; ms < MonotonicMs{3} * settings.limits.idle_ms; ms += kCommentMs) {
     advance_clock(Millis(kCommentMs));
-    ASSERT_THAT(read_until(reader, ":\n\n"), HasSubstr("3\r\n:\n\n"));
+    ASSERT_THAT(read_until(reader, ":\n"), HasSubstr("2\r\n:\n\r\n"));
   }
   EXPECT_FALSE(is_closed(conn, Millis(0)));
 }
@@ -238,7 +239,7 @@ TEST_F(EventStreams, AStreamStartsWithSubscribedAndEndsIfItsClientSendsBytes) {
   const ConnId conn = subscription();
   emit(conn, EventKind::signal, "early", 3);
   emit(conn, EventKind::other, "subscribed");
-  EXPECT_THAT(read_until(reader, "retry: "), Not(HasSubstr("early")));
+  EXPECT_THAT(read_until(reader, "subscribed"), Not(HasSubstr("early")));
   EXPECT_TRUE(node.wait([&] { return node.written[conn] == 3; }));
   reader.send_raw("x");
   EXPECT_TRUE(is_closed(conn));

@@ -3,8 +3,10 @@
 #include <string>
 
 #include "inkmesh/types.h"
+#include "server/http.h"
 #include "server/http_reader.h"
 #include "server/limits.h"
+#include "wiring/routes.h"
 
 namespace inkmesh::server::test::http_reader_test {
 namespace {
@@ -147,7 +149,7 @@ TEST(HttpReader, RequestsThatServersCouldReadInTwoWaysAreRefused) {
 TEST(HttpReader, DocumentsAndFilesHaveTheirOwnLimits) {
   const auto refusal = [](const std::string& path, std::size_t bytes) {
     HttpReader reader;
-    reader.set_document_bytes_max(std::size_t{20} << 20);
+    reader.set_limits(wiring::routes(), std::size_t{20} << 20);
     reader.read("GET / HTTP/1.1\r\nHost: x\r\n\r\nPOST " + path +
                 " HTTP/1.1\r\nHost: x\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n");
     reader.next();
@@ -159,6 +161,21 @@ TEST(HttpReader, DocumentsAndFilesHaveTheirOwnLimits) {
   EXPECT_EQ(refusal("/channels/a/files", kFileBytesMax), "");
   EXPECT_EQ(refusal("/channels/a/files", kFileBytesMax + 1), "the body is over the limit for a file (10MiB)");
   EXPECT_EQ(refusal("/channels/a/strokes", kFrameBytesMax + 1), "the body is over the limit for a request (96KiB)");
+}
+
+TEST(HttpReader, OnlyALongBodyIsRefusedWithAProblemCode) {
+  const auto answer_to = [](const std::string& length) {
+    HttpReader reader;
+    reader.read("POST /channels/a/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: " + length + "\r\n\r\n");
+    return reader.refusal();
+  };
+  EXPECT_EQ(answer_to("1000000").status, 413);
+  EXPECT_EQ(
+      answer_to("1000000").body,
+      R"json({"type":"error","code":"too_large","message":"the body is over the limit for a request (96KiB)",)json"
+      R"("problem":"body_too_large"})");
+  EXPECT_EQ(answer_to("many").status, 400);
+  EXPECT_EQ(answer_to("many").body.find("problem"), std::string::npos);
 }
 
 TEST(HttpReader, AnOldRequestKeepsItsHost) {

@@ -36,18 +36,18 @@ TEST(HttpErrors, DatesAreThoseOfHttp) {
   EXPECT_EQ(http_date(4'107'542'399), "Sun, 28 Feb 2100 23:59:59 GMT");
 }
 
-/// The status of the refusal; 0: the client may delete `named`. `address`: the channel for which the right is checked first.
-int status_of_deletion(const HttpRequest& request, const Channel& address, const Channel& named) {
-  const auto asked = request.allow<Event>(address, [&] { return Asked<DeleteChannel>(DeleteChannel{1, 0, named}); });
+/// The status of the refusal; 0: the client may delete `named`.
+int status_of_deletion(const HttpRequest& request, const Channel& named) {
+  const auto asked = request.allow(DeleteChannel{1, 0, named});
   const auto* const refusal = std::get_if<HttpResponse>(&asked);
   return refusal == nullptr ? 0 : refusal->status;
 }
 
 TEST(HttpRights, ARequestWithoutAnAccessMayDoNothing) {
   HttpRequest request;
-  EXPECT_EQ(status_of_deletion(request, "plan", "plan"), 401);
+  EXPECT_EQ(status_of_deletion(request, "plan"), 401);
   request.access = {};  // of a cluster without `auth`
-  EXPECT_EQ(status_of_deletion(request, "plan", "plan"), 0);
+  EXPECT_EQ(status_of_deletion(request, "plan"), 0);
 }
 
 TEST(HttpRights, CountForTheChannelThatTheRequestNames) {
@@ -55,8 +55,8 @@ TEST(HttpRights, CountForTheChannelThatTheRequestNames) {
   const auto rights = std::make_shared<Rights>();
   rights->add("plan", Right::admin);
   request.access.rights = rights;
-  EXPECT_EQ(status_of_deletion(request, "plan", "plan"), 0);
-  EXPECT_EQ(status_of_deletion(request, "plan", "other"), 401);
+  EXPECT_EQ(status_of_deletion(request, "plan"), 0);
+  EXPECT_EQ(status_of_deletion(request, "other"), 401);
 }
 
 TEST(HttpRoute, WebSocketKeysAreSixteenBytesInBase64) {
@@ -78,17 +78,13 @@ TEST(HttpRoute, AnswersHealthzAndFilesAndLeavesTheRest) {
     return path == "/" ? (gzip ? &small : &page) : nullptr;
   };
 
-  EXPECT_EQ(route_http("GET", "/healthz", {}, files)->body, R"({"ok":true})");
-  EXPECT_EQ(route_http("HEAD", "/healthz?x=1", {}, files)->status, 200);
-  EXPECT_EQ(route_http("POST", "/healthz", {}, files)->status, 405);
-  EXPECT_EQ(route_http("GET", "/?board=abc", {}, files)->body, "<html>");
-  EXPECT_EQ(route_http("POST", "/", {}, files)->status, 405);
+  EXPECT_EQ(find_page("/?board=abc", {}, files)->body, "<html>");
   for (const char* accepted : {"gzip", "br, gzip;q=0.5", "deflate,gzip ; q=1.0"})
-    EXPECT_EQ(route_http("GET", "/", accepted, files)->body, "gz") << accepted;
+    EXPECT_EQ(find_page("/", accepted, files)->body, "gz") << accepted;
   for (const char* accepted : {"", "br", "gzip;q=0", "gzip;q=0.000, br;q=1"})
-    EXPECT_EQ(route_http("GET", "/", accepted, files)->body, "<html>") << accepted;
-  EXPECT_FALSE(route_http("GET", "/status", {}, files));
-  EXPECT_FALSE(route_http("GET", "/status", {}, HttpFiles()));
+    EXPECT_EQ(find_page("/", accepted, files)->body, "<html>") << accepted;
+  EXPECT_FALSE(find_page("/status", {}, files));
+  EXPECT_FALSE(find_page("/status", {}, HttpFiles()));
 }
 
 TEST(HttpRoute, APageIsOneFileIfItsAddressSaysSo) {
@@ -100,9 +96,9 @@ TEST(HttpRoute, APageIsOneFileIfItsAddressSaysSo) {
     return path == "/" || path == "/licenses.txt" ? &page : path == "/?whole=1" ? &whole : nullptr;
   };
   for (const char* address : {"/?whole=1", "/?board=a&whole=1", "/?whole=1&board=a"})
-    EXPECT_EQ(route_http("GET", address, {}, files)->body, "whole page") << address;
+    EXPECT_EQ(find_page(address, {}, files)->body, "whole page") << address;
   for (const char* address : {"/", "/?board=whole", "/?whole=10", "/licenses.txt?whole=1"})
-    EXPECT_EQ(route_http("GET", address, {}, files)->body, "page") << address;
+    EXPECT_EQ(find_page(address, {}, files)->body, "page") << address;
 }
 
 class Http : public ServerTest {

@@ -40,13 +40,13 @@ class SizeProtocol : public ClientProtocol {
   }
 };
 
-const Endpoint kSizeEndpoint = {"/size", "size", true, "binary frames", 0, make_protocol<SizeProtocol>, kCloseTooLarge};
+const Endpoint kSizeEndpoint = {"size", true, "binary frames", 0, make_protocol<SizeProtocol>, kCloseTooLarge};
 
 class LongMessages : public ServerTest {
  protected:
   LongMessages() {
     stop_clock();
-    settings.endpoints.push_back(kSizeEndpoint);
+    add_endpoint("/size", kSizeEndpoint);
     settings.limits.document_message_bytes = kMebibyte;
   }
 

@@ -1,9 +1,10 @@
 // Not a part of the test program: CTest compiles this file alone, see CMakeLists.txt.
-#include "server/server.h"
+#include "server/client_protocol.h"
 
 namespace inkmesh::server {
 
 struct Rename {
+  ConnId conn = 0;
   Channel channel;
 };
 
@@ -12,8 +13,10 @@ template <>
 inline constexpr Needs<Rename> needs<Rename>{Right::write, CountsAs::publish, no_bytes, no_fault};
 #endif
 
-Asked<Allowed<Rename>> ask(const HttpRequest& request) {
-  return request.allow<Rename>("drawing_a", [] { return Asked<Rename>(Rename{"drawing_a"}); });
-}
+struct Renames : ClientProtocol {
+  std::optional<SendError> rename(ClientState& client) {
+    return pass_on<Rename>(client, client.access, Rename{0, "drawing_a"}, 0);
+  }
+};
 
 }  // namespace inkmesh::server

@@ -13,6 +13,7 @@
 #include <asio/post.hpp>
 
 #include "wire/frames.h"
+#include "wiring/routes.h"
 
 namespace inkmesh::server::test {
 
@@ -47,11 +48,11 @@ ServerSink RecordingNode::sink() {
     changed_.notify_all();
     return true;
   };
-  sink.document = [this](Allowed<DocumentRequest>&& request) {
+  sink.service = [this](ServiceRequest&& request, std::size_t /*bytes*/) {
     {
       const std::lock_guard lock(mutex);
       if (busy) return false;
-      document_requests.push_back(request.take());
+      document_requests.push_back(std::move(*request.as<DocumentRequest>()));
     }
     changed_.notify_all();
     return true;
@@ -124,6 +125,10 @@ void TestServer::close(ConnId conn, std::uint16_t code, std::string reason) {
   call([this, conn, code, reason = std::move(reason)] { server_.close(conn, code, reason); });
 }
 
+void TestServer::set_backlog(bool has_backlog) {
+  call([this, has_backlog] { server_.set_backlog(has_backlog); });
+}
+
 void TestServer::pause(ConnId conn, bool paused) {
   call([this, conn, paused] { server_.pause(conn, paused); });
 }
@@ -140,6 +145,7 @@ void TestServer::call(std::function<void()> function) {
 ServerTest::ServerTest() {
   run_clock_without_stalls();
   settings.node = "ws1";
+  settings.routes = wiring::routes();
   settings.listen = Address{"127.0.0.1", 0};
   use_shards(2);
 }
@@ -151,6 +157,12 @@ void ServerTest::use_shards(unsigned count) {
 
 ServerTest::~ServerTest() {
   run_clock_without_stalls();
+}
+
+void ServerTest::add_endpoint(const char* pattern, const Endpoint& endpoint) {
+  // Before the row of the pages, which fits every path.
+  settings.routes.insert(settings.routes.end() - 1,
+                         {"GET", pattern, kAnyone, TokenFrom::protocol, kRequestBody, &endpoint});
 }
 
 void ServerTest::start() {

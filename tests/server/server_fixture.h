@@ -18,6 +18,7 @@
 
 #include "raw_client.h"
 #include "server/server.h"
+#include "services/documents/document_requests.h"
 #include "support/sanitizers.h"
 #include "support/test_clock.h"
 
@@ -79,6 +80,7 @@ class TestServer {
   void close(ConnId conn, std::uint16_t code, std::string reason);
   void pause(ConnId conn, bool paused);
   void apply(const ServerPolicy& policy);
+  void set_backlog(bool has_backlog);
   void set_free_memory(std::uint64_t bytes, bool is_short) {
     server_.set_free_memory(bytes, is_short);
   }
@@ -119,6 +121,7 @@ class ServerTest : public ::testing::Test {
   ServerTest();
   ~ServerTest() override;
 
+  void add_endpoint(const char* pattern, const Endpoint& endpoint);
   /// Starts the server with `settings`.
   void start();
   RawClient client(const char* from = "127.0.0.1", int receive_buffer = 0) {

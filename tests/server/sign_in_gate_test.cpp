@@ -17,6 +17,7 @@ std::string verdict(const std::string& headers, SignInCaller caller = {true, fal
                     const std::string& target = "/sign-in") {
   const std::string head = "POST " + target + " HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n";
   caller.head = head;
+  caller.path = "/sign-in";
   const auto user = vouched_user(caller, "X-User");
   const auto* refusal = std::get_if<HttpResponse>(&user);
   return refusal == nullptr ? std::get<std::string>(user) : std::to_string(refusal->status) + ' ' + refusal->body;

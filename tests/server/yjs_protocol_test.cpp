@@ -2,10 +2,10 @@
 #include <gmock/gmock.h>
 
 #include "server/deflate.h"
-#include "server/oversize_retries.h"
 #include "server_fixture.h"
-#include "yjs/messages.h"
-#include "yjs/room_name.h"
+#include "services/rooms/oversize_retries.h"
+#include "services/yjs/messages.h"
+#include "services/yjs/room_name.h"
 
 namespace inkmesh::server::test::yjs_protocol_test {
 namespace {
@@ -228,6 +228,23 @@ TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {
   EXPECT_EQ(std::get<yjs::Outline>(request<DroppedEdit>(2).update).structs, 1U);
   EXPECT_EQ(at("/yjs/other").read_close(), kCloseForbidden);
   EXPECT_EQ(at("/yjs/plan?token=wrong").read_close(), kCloseUnauthorized);
+}
+
+TEST_F(YjsProtocol, AClientThatLosesItsAccessGetsTheCodeOfItsNextAttempt) {
+  allow("yjs:*", Right::write);
+  start();
+  RawClient forbidden = at("/yjs/plan");
+  RawClient staying = at("/yjs/news");
+  request<Admit>(2);
+  allow("yjs:news", Right::write);
+  server->apply(settings);
+  EXPECT_EQ(forbidden.read_close(), kCloseForbidden);
+  EXPECT_EQ(at("/yjs/plan").read_close(), kCloseForbidden);
+
+  settings.tokens = std::make_shared<const access::TokenChecker>(AuthSettings{});
+  server->apply(settings);
+  EXPECT_EQ(staying.read_close(), kCloseUnauthorized);
+  EXPECT_EQ(at("/yjs/news").read_close(), kCloseUnauthorized);
 }
 
 TEST_F(YjsProtocol, AllMessagesOfAFrameAreTaken) {

@@ -9,6 +9,7 @@ set(simulation_sources
   server.cpp
   faults.cpp
   history.cpp
+  liar.cpp
   list_change.cpp
   network.cpp
   newest_readers.cpp
@@ -17,6 +18,8 @@ set(simulation_sources
   other_cluster.cpp
   person.cpp
   permanent_removals.cpp
+  plain_readers.cpp
+  removal_watch.cpp
   run.cpp
   scenario.cpp
   shrink.cpp
@@ -36,15 +39,17 @@ target_link_libraries(inkmesh_sim PRIVATE inkmesh_simulation)
 
 # Under sanitizers, .ci/run has time only for the random runs below. With --all, it repeats these tests, too.
 if(NOT INKMESH_SHORT_CI)
+  inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder inkmesh_cli)
+  inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
+endif()
+
+if(INKMESH_TOOL_TESTS AND NOT INKMESH_SHORT_CI)
   # Measures what a mesh of hundreds of nodes costs each of them. The test only checks that the promises hold.
   add_executable(inkmesh_scale scale.cpp)
   target_compile_options(inkmesh_scale PRIVATE ${INKMESH_LESS_OPTIMIZED})
   target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
   add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
   set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
-
-  inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder inkmesh_cli)
-  inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
   inkmesh_labels_need(sim inkmesh_scale)
 endif()
 
@@ -89,6 +94,13 @@ sim_run(sim list_changes 1 300 --list-changes)
 sim_run(sim mistakes 1 150 --mistakes)
 sim_run(sim back_end 1 60 --back-end)
 sim_run(sim readers 1 60 --readers)
+sim_run(sim liar 1 150 --liar)
+# A gap arrives that begins inside an unproven range and ends after it.
+sim_run(sim liar_gap 116497 1 --liar)
+# The accepting node's clock jumps a year ahead between a heartbeat and an unproven removal.
+sim_run(sim liar_clock 200380 1 --liar)
+# A retried removal of unknown strokes waits for silent peers, and must still be answered within a second.
+sim_run(sim liar_retry 17704 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
@@ -101,8 +113,12 @@ sim_run(soak mistakes 151 5850 --mistakes)
 sim_run(soak back_end 61 3150 --back-end)
 sim_run(soak back_end_list_changes 1 2100 --back-end --list-changes)
 sim_run(soak readers 61 2000 --readers)
+sim_run(soak liar 151 2850 --liar)
+sim_run(soak liar_partitions 1 300 --liar --partitions)
 sim_run(soak fifty_nodes 2 32 ${fifty_nodes})
 sim_run(soak many_clients 2 6 ${many_clients})
 sim_run(soak two_hundred_nodes 2 1 --nodes 200 --clients 1000 --ops 500)
 
-include(mutants.cmake)
+if(INKMESH_TOOL_TESTS)
+  include(mutants.cmake)
+endif()

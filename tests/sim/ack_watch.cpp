@@ -1,7 +1,9 @@
 #include "ack_watch.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "inkmesh/core_status.h"
 #include "places.h"
 #include "sim_node.h"
 
@@ -11,7 +13,7 @@ void AckWatch::on_publish(NodeIndex node, const Publish& publish) {
   if (options_.ack_us == 0) return;
   const Key key{node, nodes_[node]->starts(), publish.conn, publish.id};
   requests_[key] = Request{agenda_.now(), publish.channel, publish.client, publish.op, publish.retry, false, false};
-  if (publish.retry) agenda_.after(options_.ack_us / 2, [this, key] { check_halfway(key); });
+  agenda_.after(options_.ack_us / 2, [this, key] { check_halfway(key); });
   agenda_.after(options_.ack_us, [this, key] { check(key); });
 }
 
@@ -59,7 +61,13 @@ void AckWatch::check_halfway(const Key& key) {
   if (found == requests_.end() || found->second.answered || found->second.at < options_.ack_calm_us) return;
   Request& request = found->second;
   const NodeIndex node = std::get<0>(key);
-  request.out_of_reach = only_elsewhere(request, node, helpers(node, request.at - options_.ack_calm_us));
+  const SimUs since = request.at - options_.ack_calm_us;
+  const std::vector<NodeIndex> reached = helpers(node, since);
+  request.out_of_reach = request.retry && only_elsewhere(request, node, reached);
+  request.lacks_pull = std::any_of(reached.begin(), reached.end(), [&](NodeIndex helper) {
+    return nodes_[helper]->core().status().pulls_in_flight >= options_.limits.pulls &&
+           helpers(helper, since).size() + 1 < nodes_.size();
+  });
 }
 
 void AckWatch::check(const Key& key) {
@@ -77,7 +85,7 @@ void AckWatch::check(const Key& key) {
     reached.push_back(nodes_[helper]->id());
   if (!is_quorum(nodes_[node]->in_force(), reached) || !is_quorum(nodes_[node]->given(), reached)) return;
   ++due_;
-  if (request.answered || checker_.channels().at(request.channel).delete_asked) return;
+  if (request.answered || request.lacks_pull || checker_.channels().at(request.channel).delete_asked) return;
   if (request.retry && (request.out_of_reach || only_elsewhere(request, node, helpers))) return;
   std::string text = nodes_[node]->id() + " has not answered " + request.client + "/" + std::to_string(request.op) +
                      (request.retry ? ", a retry," : "") + " for " +

@@ -9,8 +9,10 @@
 //   - the links to them and back are connected, not cut, and lose no message, gossip included;
 //   - all these nodes have the same node list in force.
 // The other nodes may be down, cut off, slow or full, whether homes or not.
-// One case is exempt: a repeated publish whose stroke is stored, after half of the time, only on nodes that cannot be
-// reached. No reachable node can confirm it, and it must not get a second number. See docs/reference/reliability.md.
+// Two cases are exempt, by their state after half of the time (see docs/reference/reliability.md):
+//   - A repeated publish whose stroke is stored only on nodes that cannot be reached. No reachable node can confirm it,
+//     and it must not get a second number.
+//   - A helper cannot reach all nodes and has used up CoreLimits::pulls, so it cannot fetch the stroke.
 #pragma once
 
 #include <cstdint>
@@ -56,6 +58,7 @@ class AckWatch {
     bool retry = false;
     bool answered = false;
     bool out_of_reach = false;  ///< after half of the time only unreachable nodes had the stroke
+    bool lacks_pull = false;    ///< after half of the time a helper could start no pull
   };
 
   void check_halfway(const Key& key);

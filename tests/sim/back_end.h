@@ -9,7 +9,7 @@
 #include <string>
 
 #include "random.h"
-#include "surveys/surveys.h"
+#include "services/surveys/surveys.h"
 #include "world.h"
 
 namespace inkmesh::sim {

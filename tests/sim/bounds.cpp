@@ -75,7 +75,9 @@ Excess past_bounds(SimNode& node, const Options& options) {
   }
   for (const PeerStatus& peer : status.peers) {
     const std::uint64_t of_turn = std::max<std::uint64_t>(options.events_per_turn_max, node.append_strokes_max());
-    const std::uint64_t inflight = limits.inflight_bytes + of_turn * stroke + kRemovalBytes;
+    // The strokes of a turn are sent together. Those of the liar can all be large removals.
+    const std::uint64_t removals = options.has_liar ? of_turn : 1;
+    const std::uint64_t inflight = limits.inflight_bytes + of_turn * stroke + removals * kRemovalBytes;
     if (peer.inflight_bytes > inflight) {
       return more("in flight to " + peer.id, peer.inflight_bytes, inflight,
                   first(node, Waiting::What::in_flight, peer.id));
@@ -90,8 +92,9 @@ Excess past_bounds(SimNode& node, const Options& options) {
   if (status.pulls_in_flight > limits.pulls) {
     return on("pull", more("pulls in flight", status.pulls_in_flight, limits.pulls));
   }
-  if (status.history_pages > limits.history_pages) {
-    return on("history", more("pages waiting", status.history_pages, limits.history_pages));
+  // The pages that search for their start do not count against the others.
+  if (status.history_pages > 2 * limits.history_pages) {
+    return on("history", more("pages waiting", status.history_pages, 2 * limits.history_pages));
   }
   if (status.damaged_records > limits.damaged_records) {
     return more("damaged records requested", status.damaged_records, limits.damaged_records);

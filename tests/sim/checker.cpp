@@ -26,6 +26,12 @@ void add_to_lists(const StrokePtr& stroke, Checker::ChannelRecord& record) {
   copies.push_back(stroke);
 }
 
+/// A node may store parts of a removal as unproven. RemovalWatch checks what becomes of them.
+bool is_as_sent(const Stroke& stroke, const Checker::Sent& sent) {
+  return stroke.data == sent.data &&
+         data_hash(stroke.data, stroke.removes.get()) == data_hash(sent.data, sent.removes.get());
+}
+
 /// A node may count a copy on a lost disk until it notices that the peer has restarted.
 constexpr SimUs kLossUnnoticedUs = 4_s;
 
@@ -74,7 +80,7 @@ void Checker::check_new(const ChannelRecord& record, const Stroke& stroke) {
     const auto sent = record.sent.find({stroke.client, stroke.op});
     if (sent == record.sent.end()) {
       violation(stroke.channel, "no client published " + name_of(stroke));
-    } else if (sent->second.data != stroke.data || !same_removes(stroke, sent->second.removes)) {
+    } else if (stroke.client != kLiar && !is_as_sent(stroke, sent->second)) {
       violation(stroke.channel, name_of(stroke) + " has other data than was published");
     }
   }
@@ -131,7 +137,9 @@ void Checker::acked(const SendAck& ack, const ClientName& client, Op op, const N
     violation(ack.channel, name + ": no node has stored it");
     return;
   }
-  if (stroke->client != client || stroke->op != op) violation(ack.channel, name + " is for " + name_of(*stroke));
+  const bool removes_op = !has_op(*stroke) && record.removed_by_op.count({client, op}) != 0;
+  if (!removes_op && (stroke->client != client || stroke->op != op))
+    violation(ack.channel, name + " is for " + name_of(*stroke));
   if (stroke->ts != ack.ts) violation(ack.channel, name + " has another ts");
   if (ack.copies < list.ack) violation(ack.channel, name + " says " + std::to_string(ack.copies) + " copies");
   const unsigned there = copies(ack.channel, ack.origin, ack.seq);
@@ -154,7 +162,8 @@ void Checker::check_removed(const Channel& channel, const ChannelRecord& record,
   for (const auto& [origin, strokes] : record.strokes) {
     for (const StrokePtr& stroke : strokes) {
       if (stroke == nullptr || stroke->client != client || stroke->op != op) continue;
-      is_removed = is_removed || stroke->data.empty() || record.removed.has(origin, stroke->seq);
+      is_removed = is_removed || stroke->data.empty() || record.removed.has(origin, stroke->seq) ||
+                   core::is_forgotten(record.removed, origin, stroke->seq);
       // The client stops sending the stroke, but what it removes must stay removed.
       is_durable = is_durable || stroke->removes == nullptr || is_quorum(list, holders(channel, origin, stroke->seq));
       // "Removed strokes that can reappear" in docs/reference/reliability.md: such a stroke becomes a gap without a quorum.

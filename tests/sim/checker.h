@@ -21,6 +21,9 @@
 
 namespace inkmesh::sim {
 
+/// The client of liar.h, which uses one op for several strokes.
+inline const ClientName kLiar = "liar";
+
 class Checker {
  public:
   /// The content of a publish.
@@ -42,6 +45,10 @@ class Checker {
 
   /// A client publishes an op for the first time.
   void published(const Channel& channel, const ClientName& client, Op op, const Sent& sent);
+  /// A client asks a node to remove the stroke with that op.
+  void removal_asked(const Channel& channel, const ClientName& client, Op op) {
+    channels_[channel].removed_by_op.emplace(client, op);
+  }
   /// A node has delivered, forwarded or stored this stroke.
   void observed(const StrokePtr& stroke);
   /// A node acknowledges a client's op. It has that list in force.
@@ -100,6 +107,7 @@ class Checker {
     std::vector<Acked> acked;                                       ///< in order of time
     std::set<std::pair<Origin, Seq>> lost;
     Strokes removals;
+    std::set<std::pair<ClientName, Op>> removed_by_op;        ///< see removal_asked()
     std::map<std::pair<ClientName, Op>, Strokes> copies;      ///< of the strokes with data
     std::vector<std::pair<StrokePtr, StrokePtr>> duplicates;  ///< each two copies of an op, in both orders
     bool delete_asked = false;

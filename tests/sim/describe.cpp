@@ -68,8 +68,8 @@ Channel member_channel(const Variant& variant) {
 }
 
 std::string query_text(const IndexQuery& query) {
-  constexpr std::array names = {"look-up", "list",        "filter",    "list-due",
-                                "sum",     "put-to-rest", "give-away", "revocations"};
+  constexpr std::array names = {"look-up",     "list",      "filter",      "list-due",      "sum",
+                                "put-to-rest", "give-away", "revocations", "add-to-history"};
   static_assert(names.size() == std::variant_size_v<IndexQuery>);
   std::string text = names.at(query.index());
   if (const auto* const look_up = std::get_if<LookUp>(&query)) {
@@ -186,6 +186,8 @@ std::string describe(const LinkMessage& message) {
           [](const ListProgress& m) { return join("list ", m.list_hash, " stage ", static_cast<int>(m.stage)); },
           [](const Stored& m) { return join("stored ", m.commits); },
           [](const LossReport& m) { return join("losses ", m.is_lost ? "own " : "", m.last.since_us); },
+          [](const BacklogReport& m) -> std::string { return m.has_backlog ? "backlog" : "no backlog"; },
+          [](const SizeReport& m) { return join("size ", m.drawing, " ", m.bytes); },
           [](const NodesGivenUp& m) { return join("given-up ", m.nodes.size(), " nodes"); },
           [&](const auto&) { return join("message of kind ", message.index()); },
       },
@@ -227,6 +229,7 @@ std::string describe(const Event& event) {
           [](const FreeMemory& e) { return join("free-memory ", e.subscriber_bytes, e.full ? " full" : ""); },
           [](const DamageFound& e) { return join("damage-found ", e.channel, " ", e.damaged.size()); },
           [](const Impaired& e) { return join("impaired ", e.reasons.size()); },
+          [](const StoreBacklog& e) -> std::string { return e.has_backlog ? "store-backlog" : "store-caught-up"; },
           [](const StoreFill& e) -> std::string { return e.refuse_publishes ? "store-fill high" : "store-fill low"; },
           [](const GossipReceived& e) {
             return join(std::holds_alternative<Heartbeat>(e.message.body) ? "heartbeat of " : "interest-delta of ",
@@ -263,6 +266,7 @@ std::string describe(const Effect& effect) {
             return join("unsubscribed ", conn_text(e.conn), " #", e.id, " ", e.channel);
           },
           [](const DeliverStrokes& e) { return join("deliver ", describe(e.strokes), " to ", e.to->size()); },
+          [](const DeliverPlain& e) { return join("deliver-plain ", e.events.size(), " to ", e.to->size()); },
           [](const DeliverSignals& e) {
             return join("deliver-signals ", e.channel, " ", e.signals.size(), " to ", e.to->size());
           },

@@ -158,14 +158,6 @@ TEST(DiskLosses, IncludeAnOutdatedCopyEvenIfItRestartsAfterThePeersProof) {
   EXPECT_EQ(scene.warned_of(), (Nodes{0, 1}));
 }
 
-TEST(DiskLosses, IncludeANodeOfThePreviousRelease) {
-  Disks scene;
-  scene.lose({0, 1});
-  scene.world.node(1).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::merges));
-  scene.resync();
-  EXPECT_TRUE(scene.loss_at(0) && scene.loss_at(2));
-}
-
 TEST(DiskLosses, ExcludeANewNodeWithTheIdOfARetiredOne) {
   Disks scene(calm(3, 2, 1));
   World& world = scene.world;
@@ -195,6 +187,18 @@ TEST(DiskLosses, AreResolvedEverywhereUntilTheNextLoss) {
   scene.resync();
   scene.resolve(0, first_us);
   EXPECT_EQ(scene.warned_of(), (Nodes{1, 2}));
+}
+
+TEST(DiskLosses, NameTheNodesOfAnEarlierLossUntilItIsResolved) {
+  Disks scene;
+  scene.lose({0, 1});
+  scene.resync();
+  scene.lose({1, 2});
+  scene.resync();
+  EXPECT_EQ(scene.warned_of(), (Nodes{0, 1, 2}));
+  scene.resolve(0, scene.loss_at(0).value().since_us);
+  scene.restart_all();
+  EXPECT_EQ(scene.warned_of(), Nodes());
 }
 
 TEST(DiskLosses, AreNotHiddenByAResolvedOneFromTheFuture) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "describe.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::sim {
 
@@ -134,7 +135,7 @@ void Faults::impair() {
                   : "the certificate of " + world_.node(one).id() + " expires");
   for (NodeIndex node = 0; node < world_.size(); ++node) {
     if (!all && node != one) continue;
-    world_.node(node).feed(Impaired{{"certificate: it has expired"}});
+    world_.node(node).feed(Impaired{{{ProblemCode::certificate_expired, "certificate: it has expired"}}});
     world_.agenda().after(end_us, [this, node] { world_.node(node).feed(Impaired{}); });
   }
 }

@@ -5,8 +5,42 @@
 #include <utility>
 
 #include "inkmesh/core_status.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh::sim {
+namespace {
+
+/// Without homes, any node may have a drawing.
+std::vector<const store::MemoryStore*> disks_of_homes(const World& world, const Channel& channel) {
+  const std::vector<NodeIndex> homes = world.homes(channel);
+  std::vector<const store::MemoryStore*> disks;
+  for (NodeIndex node = 0; node < world.size(); ++node) {
+    if (homes.empty() || std::count(homes.begin(), homes.end(), node) != 0) disks.push_back(&world.node(node).store());
+  }
+  return disks;
+}
+
+World::Difference missing_at_homes(const World& world) {
+  for (const auto& [channel, record] : world.checker().channels()) {
+    if (record.delete_asked || !valid_client_channel(channel)) continue;
+    RangeSet forgotten;
+    for (const StrokePtr& removal : record.removals)
+      core::add_forgotten(*removal->removes, forgotten);
+    const std::vector<const store::MemoryStore*> disks = disks_of_homes(world, channel);
+    for (const Checker::Acked& acked : record.acked) {
+      const auto has_it = [&acked, &name = channel](const store::MemoryStore* disk) {
+        const StrokePtr stored = disk->intact(name, acked.origin, acked.seq);
+        return (stored != nullptr && stored->gap == nullptr) || disk->has_in_history(name, acked.origin, acked.seq);
+      };
+      if (core::is_forgotten(forgotten, acked.origin, acked.seq) || std::any_of(disks.begin(), disks.end(), has_it))
+        continue;
+      return {channel, "no home has " + acked.origin + ":" + std::to_string(acked.seq) + " in its history"};
+    }
+  }
+  return {};
+}
+
+}  // namespace
 
 RollingChange::RollingChange(World& world, Random random) : world_(world), random_(random) {
   const Options& options = world_.options();
@@ -117,6 +151,7 @@ void RollingChange::watch_leaving(NodeIndex node) {
   // A node that the others have removed without it cannot have the only copy of an acknowledged stroke.
   const bool is_removed = leaving.up() && !leaving.core().status().removed_by.empty();
   const bool may_go = status.stage == ListChangeStatus::Stage::left || is_removed;
+  if (status.stage == ListChangeStatus::Stage::left) ++left_;
   if (may_go || (status.has_left() && world_.checker().expendable(node))) return switch_off(node);
   if (status.has_left()) return list_again(node);
   const unsigned restarts = world_.options().restart_per_mille;
@@ -178,12 +213,27 @@ void RollingChange::boot_retired(NodeIndex node, const std::shared_ptr<const sto
   });
 }
 
+/// Some home must have each acknowledged stroke in its log or its history, unless that was removed permanently, or a fault of the run may
+/// have destroyed a history.
+void RollingChange::check_histories() {
+  const Options& options = world_.options();
+  const bool loses_disks =
+      lost_.size() > left_ || options.disk_loss_per_mille != 0 || options.sets_disk_back || options.lose_one_for_good;
+  const bool has_bad_disks =
+      options.damage_every_us != 0 || options.lose_stroke_every_us != 0 || options.full_every_us != 0;
+  if (world_.failed() || loses_disks || has_bad_disks) return;
+  if (!world_.difference().empty()) return world_.agenda().after(1_s, [this] { check_histories(); });
+  if (const World::Difference missing = missing_at_homes(world_); !missing.empty())
+    world_.checker().violation(missing.channel, missing.text);
+}
+
 void RollingChange::end() {
   over_ = true;
   if (retired_) world_.switch_off(*retired_);
   for (const NodeIndex node : std::exchange(waiting_, {})) {
     if (begun_) give_file(node);
   }
+  if (begun_) world_.agenda().after(1_s, [this] { check_histories(); });
 }
 
 }  // namespace inkmesh::sim

@@ -16,7 +16,8 @@ class RollingChange {
   /// Call before the nodes start. Does nothing where the options have no change.
   RollingChange(World& world, Random random);
 
-  /// Gives the file to the remaining nodes at once. A change that has not begun never does.
+  /// Gives the file to the remaining nodes at once. A change that has not begun never does. Once the cluster has converged, it checks
+  /// that no history was lost.
   void end();
   /// True if the change adds this node.
   bool is_joining(NodeIndex node) const;
@@ -32,6 +33,7 @@ class RollingChange {
   void list_again(NodeIndex node);
   void switch_off(NodeIndex node);
   void give_up_lost();
+  void check_histories();
   void boot_retired(NodeIndex node, const std::shared_ptr<const store::MemoryStore::Backup>& disk);
 
   World& world_;
@@ -41,6 +43,7 @@ class RollingChange {
   std::vector<NodeIndex> waiting_;    ///< do not have the file yet. Joining nodes come last
   std::vector<NodeId> lost_;          ///< switched off
   std::optional<NodeIndex> retired_;  ///< the one that boots again
+  std::size_t left_ = 0;              ///< of these, the ones that had left
   bool begun_ = false;
   bool over_ = false;
 };

@@ -81,6 +81,7 @@ constexpr std::string_view kHelp =
     "node\n"
     "  --back-end    in each run a back end follows the change feed and reads the lists\n"
     "  --readers     in each run some subscribers are event streams, and some start at the newest strokes\n"
+    "  --liar        in each run a client sends false cursors, ops, removals and times until its token ends\n"
     "  --verbose     print the whole history of a single seed\n"
     "  --shrink      simplify a failing run before printing its history\n"
     "  --keep-going  continue after a seed that fails or crashes, and print one line for each\n"
@@ -110,6 +111,8 @@ bool parse(int argc, char** argv, Arguments& arguments) {
       arguments.overrides.back_end = true;
     } else if (name == "--readers") {
       arguments.overrides.readers = true;
+    } else if (name == "--liar") {
+      arguments.overrides.liar = true;
     } else if (name == "--list-changes") {
       arguments.overrides.list_changes = true;
     } else if (name == "--partitions") {
@@ -143,6 +146,7 @@ std::string again(std::uint64_t seed, const inkmesh::sim::Overrides& overrides) 
   if (overrides.mistakes) command += " --mistakes";
   if (overrides.back_end) command += " --back-end";
   if (overrides.readers) command += " --readers";
+  if (overrides.liar) command += " --liar";
   if (overrides.list_changes) command += " --list-changes";
   return command;
 }

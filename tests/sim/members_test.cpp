@@ -174,17 +174,21 @@ TEST(ClusterId, ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart) {
 
 TEST(Capabilities, ANodeGetsNoMessageThatItHasNotAnnounced) {
   World world(calm(3, 2, 2));
-  world.node(2).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::witnesses));
+  world.node(2).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::merges));
   std::set<NodeIndex> told;
   world.network().on_frame = [&](NodeIndex, NodeIndex to, const Frame& frame) {
     for (const LinkMessage& message : frame.messages) {
-      if (capability_for(message) == Capability::witnesses) told.insert(to);
+      if (capability_for(message) == Capability::merges) told.insert(to);
     }
   };
   world.start();
   world.client("author", 0).publish(drawing(1));
   world.run_for(5_s);
-  EXPECT_THAT(told, ElementsAre(0U, 1U));
+  world.node(0).crash(false);
+  world.lose_disk(0);
+  world.start();
+  world.run_for(10_s);
+  EXPECT_THAT(told, ElementsAre(1U));
   EXPECT_THAT(ids(world), ElementsAre(testing::SizeIs(16)));
 }
 
@@ -243,7 +247,7 @@ TEST(OtherClusters, AStoreOfAnotherClusterRunsOnALiveServer) {
   test.take_address(0, true);
   scene.world.run_for(8_s);
   EXPECT_THAT(status(scene.world, 1).refused, refuses(Reason::other_cluster));
-  EXPECT_THAT(status(test.world(), 0).not_ready_reasons, ElementsAre(HasSubstr("other cluster")));
+  EXPECT_THAT(texts_of(status(test.world(), 0).not_ready_reasons), ElementsAre(HasSubstr("other cluster")));
   EXPECT_TRUE(status(scene.world, 1).ready);
   test.end();
   scene.world.start();
@@ -517,7 +521,7 @@ class Retired : public Members, public testing::TestWithParam<bool> {
 INSTANTIATE_TEST_SUITE_P(Keys, Retired, testing::Bool(), testing::PrintToStringParamName());
 
 TEST_P(Retired, ANodeThatBootsIsToldAndDisturbsNobody) {
-  EXPECT_THAT(status(world, 3).not_ready_reasons, Contains(HasSubstr("removed")));
+  EXPECT_THAT(texts_of(status(world, 3).not_ready_reasons), Contains(HasSubstr("removed")));
   EXPECT_THAT(status(world, 0).refused, refuses(Reason::removed));
   world.node(3).server().ask_history(drawing(1), {},
                                      [](const HistoryPage&) { ADD_FAILURE() << "it learns of no deletion"; });
@@ -586,7 +590,7 @@ void expect_locked_out(const std::function<void(World&, NodeIndex)>& forget) {
   world.start();
   world.run_for(6_s);
   for (const NodeIndex node : {3U, 4U}) {
-    EXPECT_THAT(status(world, node).not_ready_reasons, Contains(HasSubstr("keys: ")));
+    EXPECT_THAT(texts_of(status(world, node).not_ready_reasons), Contains(HasSubstr("keys: ")));
     EXPECT_FALSE(world.node(node).core().knows_deletions());
   }
   EXPECT_TRUE(status(world, 0).ready);

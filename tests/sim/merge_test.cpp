@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/backup/folder_merger.h"
+#include "cli/backup/history_merger.h"
 #include "core/sync/lost_strokes.h"
 #include "model/removal_marks.h"
 #include "scene.h"
@@ -32,12 +33,14 @@ Channel drawing(std::uint64_t number) {
 }
 
 /// A copy of a node's disk, whose strokes a test may change.
-class DiskCopy final : public cli::FolderLogs {
+class DiskCopy final : public cli::FolderHistory {
  public:
   explicit DiskCopy(store::MemoryStore& disk) : heads(disk.heads()) {
     for (const StoredHead& head : heads) {
       Read read{0, head.channel, {}, SIZE_MAX, SIZE_MAX, head.origin};
       logs[{head.channel, head.origin}] = disk.read(read).strokes;
+      read.removed = Read::Removed::alone;
+      histories[{head.channel, head.origin}] = disk.read(read).strokes;
     }
   }
 
@@ -54,6 +57,10 @@ class DiskCopy final : public cli::FolderLogs {
   void read(const StoredHead& log, const std::function<bool(const StrokePtr&)>& visit) override {
     const Strokes& strokes = logs.at({log.channel, log.origin});
     static_cast<void>(std::all_of(strokes.begin(), strokes.end(), visit));
+  }
+  void read_history(const StoredHead& log, const std::function<void(const AgedStroke&)>& visit) override {
+    for (const StrokePtr& stroke : histories.at({log.channel, log.origin}))
+      visit({stroke, age_minutes});
   }
 
   /// Of a copy with one log: gives it other strokes from `first` on, and makes it `last` strokes long.
@@ -72,6 +79,8 @@ class DiskCopy final : public cli::FolderLogs {
 
   std::vector<StoredHead> heads;
   std::map<std::pair<Channel, Origin>, Strokes> logs;
+  std::map<std::pair<Channel, Origin>, Strokes> histories;
+  std::uint64_t age_minutes = 0;  ///< of all of these
 };
 
 Options with_large_strokes(Options options) {
@@ -83,23 +92,31 @@ class Restore : public Scene {
  public:
   explicit Restore(const Options& options) : Scene(with_large_strokes(options)) {}
 
-  /// As through a load balancer, each request goes to any node. Throws like FolderMerger::run().
+  /// Throws like FolderMerger::run().
   cli::MergeReport merge(DiskCopy& folder) {
-    const cli::CallCluster call = [this](const BackupRequest& request) {
+    return cli::FolderMerger(call(), folder, show, clock).run();
+  }
+  /// Returns the obstacle. `days_later`: after the folder's last stroke.
+  std::string merge_history(DiskCopy& folder, unsigned days_later = 0) {
+    TimeUs last_us = 0;
+    for (const StoredHead& head : folder.heads)
+      last_us = std::max(last_us, head.ts);
+    return cli::HistoryMerger(call(), folder, show, clock, last_us + days_later * 86'400_s).run({});
+  }
+  /// As through a load balancer, each request goes to any node.
+  cli::CallCluster call() {
+    return [this](const BackupRequest& request) {
       const auto answer = std::make_shared<std::optional<BackupAnswer>>();
       while (!answer->has_value()) {
         if (world.failed()) throw std::logic_error(world.checker().first_violation()->text);
-        world.node(any_node()).survey({request.question, {}, request.nodes}, [answer](const surveys::Result& result) {
-          *answer = result.backup;
-        });
+        const NodeIndex relay = any_node();
+        if (relay == unreachable) continue;
+        world.node(relay).survey({request.question, {}, request.nodes},
+                                 [answer](const surveys::Result& result) { *answer = result.backup; });
         world.run_until_true([&] { return answer->has_value(); }, 4_s);
       }
       return **answer;
     };
-    const cli::ShowProgress show = [](double, const std::string&) {};
-    const cli::FolderMerger::Clock clock{[this] { return world.now() / 1_ms; },
-                                         [this](MonotonicMs ms) { world.run_for(ms * 1_ms); }};
-    return cli::FolderMerger(call, folder, show, clock).run();
   }
 
   NodeIndex any_node() {
@@ -175,7 +192,95 @@ class Restore : public Scene {
       copies += may_be_deleted || world.node(node).store().head(head.channel, head.origin) >= head.seq ? 1U : 0U;
     return copies;
   }
+
+  std::optional<NodeIndex> unreachable;  ///< for the requests of a merge
+  const cli::ShowProgress show = [](double, const std::string&) {};
+  const cli::FolderMerger::Clock clock{[this] { return world.now() / 1_ms; },
+                                       [this](MonotonicMs ms) { world.run_for(ms * 1_ms); }};
 };
+
+/// Strokes 1 to 3 of a drawing were erased, and all disks were lost. The folder of a home has brought back the logs, with a gap.
+class ErasedAndLost : public Restore {
+ public:
+  explicit ErasedAndLost(unsigned replicas = 2) : Restore(compacting(replicas)) {
+    const NodeIndex home = replicas == 0 ? 0 : world.homes(kPlan).front();
+    author = &draw(kPlan, 4, home);
+    origin = author->acks().back().origin;
+    author->remove(kPlan, RangeSet({{origin, {{1, 3}}}}));
+    EXPECT_TRUE(acknowledged(*author, 30_s));
+    uncompacted.emplace(world.node(home).store());
+    world.run_for(5_s);
+    folder.emplace(lose_disks(3).at(home));
+    merge(*folder);
+  }
+
+  /// The number of nodes that have the stroke in their history.
+  unsigned histories_with(Seq seq) {
+    unsigned count = 0;
+    for (NodeIndex node = 0; node < world.size(); ++node)
+      count += world.node(node).store().has_in_history(kPlan, origin, seq) ? 1U : 0U;
+    return count;
+  }
+
+  const Channel kPlan = "plan";
+  SimClient* author = nullptr;
+  Origin origin;
+  std::optional<DiskCopy> uncompacted;  ///< the same disk, before its compaction
+  std::optional<DiskCopy> folder;
+
+ private:
+  static Options compacting(unsigned replicas) {
+    Options options = calm(3, replicas, 1);
+    options.compact_after_ms = 1000;
+    return options;
+  }
+};
+
+TEST(MergeHistory, GivesErasedStrokesToEachHomeWhetherTheFolderHasCompactedThemOrNot) {
+  for (const unsigned replicas : {0U, 2U}) {
+    for (const bool is_compacted : {true, false}) {
+      ErasedAndLost scene(replicas);
+      ASSERT_EQ(scene.histories_with(1), 0U);
+      EXPECT_EQ(scene.merge_history(is_compacted ? *scene.folder : *scene.uncompacted), "");
+      for (const Seq seq : {Seq{1}, Seq{3}, Seq{5}})
+        EXPECT_EQ(scene.histories_with(seq), std::max(replicas, 1U)) << seq;
+    }
+  }
+}
+
+TEST(MergeHistory, BringsBackNothingThatHasExpiredOrWasRemovedPermanently) {
+  ErasedAndLost scene;
+  EXPECT_EQ(scene.merge_history(*scene.folder, 8), "") << "the folder's clock has stood still";
+  scene.folder->age_minutes = 7 * 1440 + 1;
+  EXPECT_EQ(scene.merge_history(*scene.folder), "");
+  EXPECT_EQ(scene.histories_with(1), 0U);
+  RangeSet removed({{scene.origin, {{2, 2}}}});
+  core::add_marked(removed, core::kExpunged);
+  scene.author->remove(scene.kPlan, std::move(removed));
+  scene.world.run_for(40_s);  // a later check of the history would postpone the next one by hours
+  scene.folder->age_minutes = 7 * 1440 - 1;
+  EXPECT_EQ(scene.merge_history(*scene.folder), "");
+  EXPECT_EQ(scene.histories_with(1), 2U);
+  EXPECT_EQ(scene.histories_with(2), 0U);
+  scene.world.run_for(200_s);
+  EXPECT_EQ(scene.histories_with(1), 0U);
+}
+
+TEST(MergeHistory, NamesAHomeThatIsFullOrTooOldButDoesWithoutOneThatIsDown) {
+  ErasedAndLost scene;
+  SimNode& home = scene.world.node(scene.world.homes(scene.kPlan).back());
+  scene.world.run_for(3_s);
+  home.feed(StoreFill{false, false, true});
+  EXPECT_EQ(scene.merge_history(*scene.folder), "the store of " + home.id() + " is over 80 % full");
+  home.crash(false);
+  scene.unreachable = scene.world.index_of(home.id());
+  EXPECT_EQ(scene.merge_history(*scene.folder), "");
+  EXPECT_EQ(scene.histories_with(1), 1U);
+  home.set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::history));
+  home.start();
+  scene.world.run_for(3_s);
+  EXPECT_THAT(scene.merge_history(*scene.folder), testing::StartsWith(home.id() + " runs an older release"));
+}
 
 TEST(Merge, BringsBackEveryStrokeOfLostDisksDespiteOutages) {
   for (std::uint64_t seed = 1; seed <= random_rounds(60); ++seed) {
@@ -244,6 +349,101 @@ TEST(Merge, FindsAForkWhicheverSideIsAhead) {
     EXPECT_EQ(scene.world.checker().stored("plan").at(origin), 5U);
     EXPECT_TRUE(scene.converges(30_s));
   }
+}
+
+/// The node has numbered 5 strokes, and still runs. Its clone has the first `shared` of them, and `last` in all.
+struct Cloned : Restore {
+  Cloned(const Options& options, bool is_home, Seq shared, Seq last)
+      : Restore(options),
+        writer(is_home ? world.homes("plan").back() : non_home("plan")),
+        author(draw("plan", 5, writer)),
+        clone(world.node(writer).store()) {
+    clone.fork(shared + 1, last);
+    world.run_for(1_s);
+  }
+
+  /// The writer draws again, and each home ends up with the same log.
+  testing::AssertionResult keeps_new_strokes() {
+    for (int stroke = 0; stroke < 12; ++stroke)
+      author.publish("plan");
+    world.run_for(5_s);
+    for (const NodeIndex home : world.homes("plan")) {
+      if (DiskCopy(world.node(home).store()).heads.at(0).running_hash !=
+          DiskCopy(world.node(writer).store()).heads.at(0).running_hash)
+        return testing::AssertionFailure() << world.node(home).id() << " has other strokes";
+    }
+    return converges(30_s);
+  }
+
+  const NodeIndex writer;
+  SimClient& author;
+  DiskCopy clone;
+};
+
+TEST(Merge, AddsNothingToTheLogOfARunningOrigin) {
+  for (const unsigned nodes : {3U, 5U}) {
+    for (const bool is_home : {false, true}) {
+      for (const auto& [shared, last] :
+           {std::pair(5U, 12U), std::pair(3U, 12U), std::pair(3U, 5U), std::pair(3U, 3U)}) {
+        SCOPED_TRACE(testing::Message() << nodes << " nodes, home " << is_home << ", " << shared << " of " << last);
+        Cloned scene(calm(nodes, 2, 2), is_home, shared, last);
+        const cli::MergeReport report = scene.merge(scene.clone);
+        EXPECT_EQ(report.strokes, 0U);
+        EXPECT_EQ(report.forked.empty(), shared == last);
+        EXPECT_TRUE(scene.keeps_new_strokes());
+      }
+    }
+  }
+}
+
+TEST(Merge, WaitsForAnOriginThatMayBeCutOff) {
+  for (const bool do_homes_restart : {false, true}) {
+    Cloned scene(calm(3, 2, 2), false, 5, 12);
+    scene.world.network().isolate(scene.writer);
+    scene.unreachable = scene.writer;
+    for (const NodeIndex home : do_homes_restart ? scene.world.homes("plan") : std::vector<NodeIndex>())
+      scene.world.node(home).crash(false);
+    scene.world.start();
+    scene.world.run_for(5_s);
+    EXPECT_THAT([&scene] { scene.merge(scene.clone); }, testing::ThrowsMessage<std::runtime_error>(testing::HasSubstr(
+                                                            scene.world.node(scene.writer).id() + " does not answer")));
+    scene.world.network().heal_all();
+    EXPECT_TRUE(scene.keeps_new_strokes());
+  }
+}
+
+TEST(Merge, TakesTheStrokesOfAnEndedOriginWhileItsNodeIsDown) {
+  Restore scene(calm(3, 2, 2));
+  const NodeIndex writer = scene.non_home("plan");
+  scene.draw("plan", 5, writer);
+  DiskCopy folder(scene.world.node(writer).store());
+  scene.lose_disks(3);
+  scene.world.run_for(5_s);
+  scene.world.node(writer).crash(true);
+  scene.unreachable = writer;
+  EXPECT_EQ(scene.merge(folder).strokes, 5U);
+}
+
+TEST(Merge, BringsBackTheStrokesThatARunningOriginHasDropped) {
+  Options options = calm(3, 2, 2);
+  options.extra_copies_ms = 1000;
+  Restore scene(options);
+  const NodeIndex writer = scene.non_home("plan");
+  SimClient& author = scene.draw("plan", 5, writer);
+  DiskCopy folder(scene.world.node(writer).store());
+  DiskCopy clone = folder;
+  clone.fork(6, 7);
+  ASSERT_TRUE(scene.world.run_until_true([&] { return !scene.world.node(writer).store().has_channel("plan"); }, 300_s));
+  for (const NodeIndex home : scene.world.homes("plan"))
+    scene.world.node(home).crash(true);
+  for (const NodeIndex home : scene.world.homes("plan"))
+    scene.world.lose_disk(home);
+  scene.world.start();
+  EXPECT_THAT(scene.merge(clone).forked, ElementsAre("plan"));
+  EXPECT_EQ(scene.merge(folder).strokes, 5U);
+  author.publish("plan");
+  EXPECT_TRUE(scene.acknowledged(author, 30_s));
+  EXPECT_TRUE(scene.converges(30_s));
 }
 
 TEST(Merge, AnotherFolderFillsTheHolesOfADamagedOne) {

@@ -71,9 +71,16 @@ foreach(pair
     show_before_op_check=Orphans.ANodeReturnsBeforeOrAfterCompaction
     forget_duplicates=Orphans.BothCopiesAreColdOrTheirNodesHaveRestarted
     keep_duplicate_in_history=Orphans.APermanentRemovalReachesACopyInTheHistory
+    trust_any_removal=UnprovenRemovals.NumbersThatNobodyHasUsedAreLeftOut
+    ignore_time_of_unproven=UnprovenRemovals.InAPartitionTheyReachEarlierStrokesButNoLaterOnes
+    drop_unproven=UnprovenRemovals.InAPartitionTheyReachEarlierStrokesButNoLaterOnes
     keep_refused_edits=Documents.EditsThatWereShownButNotStoredComeBackFromTheirReaders
     count_machines_too_early=Places.HomesMoveWhenTheLastNodeKnowsTheMachines
     leave_without_moving=ListChange.ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw
+    move_without_history=HistoryHandoff.SurvivesTheReplacementOfAllNodesOneAfterAnother
+    trust_history_of_staying_home=HistoryHandoff.AHomeThatStepsDownFillsTheHolesOfOneThatStays
+    refill_without_history=HistoryHandoff.SurvivesTheReplacementOfAllDisksOneAfterAnother
+    renew_moved_history=HistoryHandoff.StrokesExpireWhenTheyWouldHaveAtTheirFirstNode
     move_without_comparison=ListChange.AHomeThatStaysHasAllStrokesBeforeAnotherOneLeaves
     ack_by_old_list_only=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
     take_list_at_once=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
@@ -173,6 +180,31 @@ foreach(rare
   add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutants --seed ${seed} --seeds ${seeds_max} ${bug})
   set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endforeach()
+
+# An invariant of the core must stop these bugs before a checker sees their effect, because a real node has no checker. The simulator
+# reports only the first violation of a run.
+function(mutant_breaks bug invariant)
+  add_test(NAME sim.invariant_${bug} COMMAND inkmesh_mutants --seeds ${seeds_max} ${bug})
+  set_tests_properties(sim.invariant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
+    PASS_REGULAR_EXPRESSION "breaks an invariant of the core: ${invariant}\n1 of 1 caught")
+  list(REMOVE_ITEM bugs ${bug})
+  set(bugs ${bugs} PARENT_SCOPE)
+endfunction()
+# core/replication
+mutant_breaks(ack_with_one_copy "an acknowledged stroke is committed on a quorum of nodes")
+mutant_breaks(ack_before_commit "an acknowledged stroke is committed on a quorum of nodes")
+mutant_breaks(give_away_unconfirmed "a node drops its copy only when each home has confirmed all of it")
+mutant_breaks(offer_once "strokes are offered to a peer until it has confirmed them")
+# core/clients
+mutant_breaks(show_past_gap "a reader skips no stroke")
+mutant_breaks(skip_first_of_page "a reader skips no stroke")
+mutant_breaks(show_twice "a reader gets no stroke twice")
+mutant_breaks(skip_read "a reader skips no stroke")
+# core/retention
+mutant_breaks(compact_at_once "removals are compacted only when [a-z ]+ has them")
+mutant_breaks(compact_without_quorum "removals are compacted only when a quorum of nodes has them")
+mutant_breaks(expire_documents "strokes expire only in drawings, and only by a keep rule")
+
 add_test(NAME sim.mutants COMMAND inkmesh_mutants --seeds ${seeds_max} ${bugs})
 set_tests_properties(sim.mutants PROPERTIES LABELS sim PROCESSORS 3 COST 25 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)

@@ -2,13 +2,21 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
+#include <variant>
+#include <vector>
 
 #include "core/cluster/timing.h"
 #include "support/painting.h"
 
 namespace inkmesh::sim {
 namespace {
+
+constexpr unsigned kNewestReads = 200;
+constexpr SimUs kNewestPatienceUs = 4_s;
+constexpr SimUs kRecoveringUs = 1_s;
 
 /// A reader can miss the removal only if the stroke came to its node later, or the clocks were wrong.
 void check_removed_strokes(World& world, const SimClient& client, const Channel& channel) {
@@ -67,7 +75,92 @@ void compare_with_full_reader(World& world, NodeIndex node, const Channel& chann
   }
 }
 
+/// False for a stroke that has been removed by now, because a node may know of that through a gap.
+bool is_lasting(const Checker::ChannelRecord& record, const Strokes& copies) {
+  return std::none_of(copies.begin(), copies.end(), [&record](const StrokePtr& copy) {
+    return record.removed.has(copy->origin, copy->seq) || record.lost.count({copy->origin, copy->seq}) != 0;
+  });
+}
+
 }  // namespace
+
+NewestRead::NewestRead(World& world, NodeIndex node, Channel channel, std::uint32_t count, ConnKind kind)
+    : world_(world),
+      node_(world.node(node)),
+      node_starts_(node_.starts()),
+      channel_(std::move(channel)),
+      count_(count) {
+  if (kind == ConnKind::http) {
+    node_.server().ask_history(channel_, newest(count), [this](const HistoryPage& page) {
+      entries_ = page.strokes;
+      check(page.cursor, page.complete);
+    });
+    return;
+  }
+  conn_ = node_.server().open(*this, 1, kind);
+  node_.feed(Subscribe{conn_, 1, channel_, newest(count)});
+  world.agenda().after(kNewestPatienceUs, [this] { close(); });
+}
+
+void NewestRead::close() {
+  if (node_.up() && node_.starts() == node_starts_) node_.server().close(conn_);
+}
+
+void NewestRead::receive(std::uint64_t /*session*/, const Effect& effect) {
+  if (const auto* deliver = std::get_if<DeliverStrokes>(&effect)) {
+    entries_.insert(entries_.end(), deliver->strokes.begin(), deliver->strokes.end());
+  } else if (const auto* live = std::get_if<SendLive>(&effect)) {
+    check(live->cursor, live->complete);
+    close();
+  }
+}
+
+/// The reader may lack a stroke only if it paints `count_` newer ones.
+void NewestRead::check(const Cursor& cursor, bool complete) {
+  complete_ = complete;
+  const auto record = world_.checker().channels().find(channel_);
+  if (!complete || record == world_.checker().channels().end() || record->second.delete_asked) return;
+  const Strokes painted = painting::drawing(entries_);
+  std::set<std::string> shapes;
+  for (const StrokePtr& stroke : painted)
+    shapes.insert(painting::shape(*stroke));
+  for (const auto& [op, copies] : record->second.copies) {
+    const StrokePtr& stroke = *std::min_element(copies.begin(), copies.end(), painting::is_earlier);
+    const auto newer = painted.end() - std::upper_bound(painted.begin(), painted.end(), stroke, painting::is_earlier);
+    if (newer >= count_ || stroke->seq > cursor.at(stroke->origin) || !is_lasting(record->second, copies)) continue;
+    if (shapes.count(painting::shape(*stroke)) != 0) continue;
+    world_.checker().violation(channel_, node_.id() + " calls the last " + std::to_string(count_) +
+                                             " strokes complete " + (conn_ == 0 ? "in a page" : "for a subscriber") +
+                                             " with " + std::to_string(painted.size()) + ", and without " +
+                                             painting::place_of(*stroke));
+  }
+}
+
+NewestReads::NewestReads(World& world, Random random) : world_(world), random_(random) {
+  for (unsigned i = 0; i < kNewestReads; ++i)
+    world.agenda().at(random_.below(world.options().faults_us), [this] { read(); });
+}
+
+void NewestReads::read() {
+  std::vector<Channel> channels;
+  for (const auto& [channel, record] : world_.checker().channels()) {
+    if (channel != kDeletionsChannel && !is_document(channel)) channels.push_back(channel);
+  }
+  std::vector<NodeIndex> nodes;
+  std::vector<NodeIndex> troubled;
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    if (!world_.node(node).up() || !world_.node(node).server().takes_clients()) continue;
+    nodes.push_back(node);
+    if (!world_.node(node).healthy_since(world_.now() - std::min(world_.now(), kRecoveringUs)))
+      troubled.push_back(node);
+  }
+  if (channels.empty() || nodes.empty()) return;
+  const NodeIndex node = random_.pick(!troubled.empty() && random_.chance(500) ? troubled : nodes);
+  const Channel& channel = random_.pick(channels);
+  const auto count = static_cast<std::uint32_t>(random_.below(12));
+  const std::vector<ConnKind> kinds = {ConnKind::text, ConnKind::stream, ConnKind::http};
+  reads_.emplace_back(world_, node, channel, count, random_.pick(kinds));
+}
 
 void check_newest_readers(World& world, Random random) {
   for (const auto& [channel, record] : world.checker().channels()) {

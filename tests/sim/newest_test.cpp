@@ -1,6 +1,7 @@
 // Readers of the newest strokes at nodes that lack some. `inkmesh_sim --readers` has them among random faults.
 #include <gtest/gtest.h>
 
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -65,6 +66,46 @@ TEST(Newest, ANodeThatIsCutOffStartsAmongItsStrokesAndSendsTheMissingOnesLater) 
   scene.world.network().heal_all();
   ASSERT_TRUE(scene.converges(10_s));
   EXPECT_EQ(painted_ops(reader.subscription(kChat).strokes), (std::vector<Op>{4, 6}));
+}
+
+/// Every few milliseconds, each kind of reader asks the first node. NewestRead checks the answers.
+void read_often(Scene& scene, std::list<NewestRead>& reads) {
+  for (int round = 0; round < 40; ++round) {
+    for (const ConnKind kind : {ConnKind::text, ConnKind::stream, ConnKind::http})
+      reads.emplace_back(scene.world, 0, kChat, 10, kind);
+    scene.world.run_for(5_ms);
+  }
+}
+
+// In a drawing with removals, strokes that arrive late are not visible before their commit.
+TEST(Newest, StrokesThatWaitForTheirCommitDoNotCount) {
+  for (const Durability durability : {Durability::sync, Durability::async}) {
+    Options options = calm(3, 3, 2);
+    options.durability = durability;
+    options.clock_skew_ms_max = 2'000;
+    options.commit_us_min = options.commit_us_max = 4_ms;
+    Scene scene(options);
+    SimClient& author = scene.world.client("ann", 1);
+    for (int stroke = 0; stroke < 20; ++stroke)
+      author.publish(kChat);
+    ASSERT_TRUE(scene.acknowledged(author, 3_s));
+    author.remove(kChat, RangeSet({{author.acks().front().origin, {{1, 1}}}}));
+    ASSERT_TRUE(scene.converges(3_s));
+
+    // As after a pause, the strokes are over a second old for the first node.
+    scene.world.node(0).set_clock_offset(2'000);
+    for (SimUs delay = 0; delay < 200_ms; delay += 1_ms)
+      scene.world.agenda().after(delay, [&author] { author.publish(kChat); });
+    std::list<NewestRead> reads;
+    read_often(scene, reads);
+    ASSERT_TRUE(scene.converges(5_s));
+    scene.world.run_for(1_s);
+    ASSERT_TRUE(scene.holds());
+    for (const NewestRead& read : reads) {
+      ASSERT_EQ(read.complete(), true);
+      ASSERT_GE(painted_ops(read.entries()).size(), 10U);
+    }
+  }
 }
 
 }  // namespace

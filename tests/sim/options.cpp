@@ -304,6 +304,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   draw_mistakes(Random(seed ^ kMistakesStream), options, overrides.mistakes);
   options.has_back_end = overrides.back_end;
   options.has_readers = overrides.readers;
+  options.has_liar = overrides.liar;
   Random production(seed ^ kKeysStream);
   options.has_keys = production.chance(750);
   draw_set_back(production, options);
@@ -439,6 +440,7 @@ std::string describe(const Options& options) {
   if (options.has_other_cluster) out << " other-cluster";
   if (options.has_back_end) out << " back-end";
   if (options.has_readers) out << " readers";
+  if (options.has_liar) out << " liar";
   if (options.list_change == ListChange::copies) {
     out << " becomes replicas " << options.next_replicas << ", ack " << options.next_ack;
   }

@@ -104,6 +104,7 @@ struct Options {
   bool has_other_cluster = false;  ///< see other_cluster.h
   bool has_back_end = false;       ///< see back_end.h
   bool has_readers = false;        ///< some subscribers are event streams, and some start at the newest strokes
+  bool has_liar = false;           ///< see liar.h
   unsigned changed_nodes = 1;      ///< that join or leave. Several only by reload
   unsigned next_replicas = 2;      ///< with ListChange::copies
   unsigned next_ack = 2;
@@ -136,6 +137,8 @@ struct Overrides {
   bool back_end = false;
   /// See Options::has_readers.
   bool readers = false;
+  /// In each run a client lies.
+  bool liar = false;
 };
 Options draw_options(std::uint64_t seed, const Overrides& overrides = {});
 

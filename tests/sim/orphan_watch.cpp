@@ -99,6 +99,11 @@ void OrphanWatch::check_complete(const NodeId& node, const Channel& channel, con
     if (!reaches(checked, *copy) || !reaches(checked, *other)) continue;
     // A gap can arrive before the removal that explains it.
     if (disk_.intact(channel, copy->origin, copy->seq)->gap != nullptr) continue;
+    // A mark alone withholds the copy, too.
+    const auto is_marked = [&, &copy = copy](std::string_view mark) {
+      return is_listed(*record, cursor, core::marked_name(copy->origin, mark), copy->seq);
+    };
+    if (is_marked(core::kExpunged) || is_marked(core::kOutdated)) continue;
     if (is_listed(*record, checked, other->origin, other->seq) && !is_listed(*record, cursor, copy->origin, copy->seq))
       checker_.violation(
           channel, node + " complete with " + place_text(*copy) + ", a copy of the removed " + place_text(*other));

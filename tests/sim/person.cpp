@@ -5,9 +5,9 @@
 #include <variant>
 
 #include "base/websocket_frame.h"
-#include "yjs/compact.h"
-#include "yjs/messages.h"
-#include "yjs/reference.h"
+#include "services/yjs/compact.h"
+#include "services/yjs/messages.h"
+#include "services/yjs/reference.h"
 
 namespace inkmesh::sim {
 namespace {

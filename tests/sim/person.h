@@ -11,8 +11,8 @@
 #include "checker.h"
 #include "random.h"
 #include "server.h"
+#include "services/yjs/summary.h"
 #include "sim_node.h"
-#include "yjs/summary.h"
 
 namespace inkmesh::sim {
 

@@ -52,6 +52,19 @@ TEST(Promise1, ASubscriberSeesTheSeqsOfAnOriginInOrder) {
     EXPECT_EQ(seen, counting_to(60)) << origin;
 }
 
+TEST(Promise5, ALiveSubscriberGetsWhatItPublishesRightAfterItsRequest) {
+  Options options = calm(3, 2, 2);
+  options.link_us_min = options.link_us_max = 5_ms;  // the stroke is visible before the start is chosen
+  Scene scene(options);
+  SimClient& author = scene.world.client("author", 0);
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 2_s));
+  author.subscribe(kDrawing, StartAt{StartAt::Kind::live, {}, 0});
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.converges(2_s));
+  EXPECT_EQ(seqs_of(author)[author.acks()[0].origin], (std::vector<Seq>{2}));
+}
+
 TEST(Promise1, TheCursorInSubscribedIsWhereTheSubscriptionStarts) {
   Scene scene(calm(3, 2, 2));
   SimClient& author = scene.world.client("author", 0);

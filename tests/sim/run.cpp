@@ -6,11 +6,16 @@
 
 #include "back_end.h"
 #include "faults.h"
+#include "inkmesh/problem_codes.h"
+#include "liar.h"
 #include "list_change.h"
 #include "model/removal_marks.h"
+#include "model/unproven_removals.h"
 #include "newest_readers.h"
 #include "other_cluster.h"
 #include "permanent_removals.h"
+#include "plain_readers.h"
+#include "removal_watch.h"
 #include "world.h"
 
 namespace inkmesh::sim {
@@ -260,9 +265,9 @@ class AdmissionWatch {
   static constexpr SimUs kNoticedUs = 6_s;
 
   static bool is_key_refused(SimNode& node) {
-    const std::vector<std::string> reasons = node.core().status().not_ready_reasons;
+    const std::vector<Problem> reasons = node.core().status().not_ready_reasons;
     return std::any_of(reasons.begin(), reasons.end(),
-                       [](const std::string& reason) { return reason.rfind("keys:", 0) == 0; });
+                       [](const Problem& reason) { return reason.code == ProblemCode::keys_refused; });
   }
 
   void look() {
@@ -311,6 +316,16 @@ void check_promptness(World& world) {
                                                     std::to_string(prompt_us / 1000) + " ms: " + difference.text);
 }
 
+/// With wrong clocks, an unproven removal can take a new stroke. Clients hide it at once, and the nodes follow with an ordinary removal.
+void await_follow_ups(World& world) {
+  const auto has_unproven = [](const auto& channel) { return core::latest_unproven(channel.second.removed) != 0; };
+  const auto& channels = world.checker().channels();
+  if (std::none_of(channels.begin(), channels.end(), has_unproven)) return;
+  world.run_for(world.options().prompt_us);
+  const World::Difference difference = world.converge(world.options().prompt_us, kCheckEveryUs);
+  if (!difference.empty()) world.checker().violation(difference.channel, "after unproven removals: " + difference.text);
+}
+
 /// Compares the presence that clients know from updates, then lets all clients ask for it.
 void check_presence(World& world) {
   if (world.failed()) return;
@@ -329,6 +344,9 @@ void check_presence(World& world) {
 Result run(const Options& options, bool record) {
   World world(options, record);
   Result result;
+  // A node has one observer, which the other cluster needs.
+  std::optional<RemovalWatch> removals;
+  if (!options.has_other_cluster) removals.emplace(world);
   RollingChange change(world, world.random().split());
   world.start();
   Work work(world, world.random().split());
@@ -339,6 +357,12 @@ Result run(const Options& options, bool record) {
   if (options.has_other_cluster) other.emplace(world, world.random().split()).act_at_random();
   std::optional<BackEnd> back_end;
   if (options.has_back_end) back_end.emplace(world, world.random().split());
+  std::optional<NewestReads> newest_reads;
+  if (options.has_readers) newest_reads.emplace(world, world.random().split());
+  std::optional<PlainReaders> plain_readers;
+  if (options.has_readers) plain_readers.emplace(world, world.random().split());
+  std::optional<Liar> liar;
+  if (options.has_liar) liar.emplace(world, world.random().split());
   const AdmissionWatch admission(world, change);
   world.run_until(options.faults_us);
   if (!world.failed()) {
@@ -359,14 +383,17 @@ Result run(const Options& options, bool record) {
       // Before new strokes put every drawing into the feed again.
       if (back_end) back_end->finish();
       check_promptness(world);
+      if (removals && !removals->has_true_clocks()) await_follow_ups(world);
       world.check_end();
       world.run_for(kQuietUs);
       world.check_compacted();
       check_permanent_removals(world, kNoticesUs);
+      if (removals) removals->check_end();
       world.check_left_over();
       check_presence(world);
       world.check_history();
       if (options.has_readers) check_newest_readers(world, world.random().split());
+      if (plain_readers) plain_readers->check_end();
     }
   }
   result.violation = world.checker().first_violation();

@@ -8,10 +8,13 @@
 
 #include "describe.h"
 #include "model/removal_marks.h"
+#include "model/unproven_removals.h"
 #include "options.h"
 
 namespace inkmesh::sim {
 namespace {
+
+constexpr std::string_view kUnprovenSuffix = "~unproven";
 
 std::string text_of(Seq first, Seq last) {
   return std::to_string(first) + (last == first ? "" : ".." + std::to_string(last));
@@ -20,8 +23,13 @@ std::string text_of(Seq first, Seq last) {
 std::string text_of(const RangeSet& ranges) {
   std::string text;
   for (const auto& [name, of_name] : ranges.entries()) {
+    // Without hashes and times, which any change of the simulator shifts.
+    if (core::original_hash(RangeSet({{name, of_name}}))) continue;
+    const auto target = core::target_of(name);
+    const bool is_unproven = target && target->latest;
+    const std::string shown = is_unproven ? std::string(target->epoch).append(kUnprovenSuffix) : name;
     for (const NumberRange& range : of_name)
-      text += " " + name + ":" + text_of(range.first, range.last);
+      text += " " + shown + ":" + text_of(range.first, range.last);
   }
   return text;
 }
@@ -46,7 +54,7 @@ void Scenario::name_origins() {
     if (node.up() && names_.count(node.origin()) == 0) {
       const std::string name = node.id() + "#" + std::to_string(++starts_[index]);
       names_[node.origin()] = name;
-      for (const std::string_view mark : {core::kExpunged, core::kOutdated})
+      for (const std::string_view mark : {core::kExpunged, core::kOutdated, kUnprovenSuffix})
         names_[std::string(core::epoch_of(node.origin())).append(mark)] = std::string(name).append(mark);
     }
   }

@@ -1,6 +1,7 @@
 #include "server.h"
 
 #include <algorithm>
+#include <iterator>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -13,6 +14,13 @@ template <typename T, typename = void>
 struct HasConn : std::false_type {};
 template <typename T>
 struct HasConn<T, std::void_t<decltype(T::conn)>> : std::true_type {};
+
+Recipients those_that_are(bool plain, const Recipients& to) {
+  const auto some = std::make_shared<std::vector<ConnId>>();
+  std::copy_if(to->begin(), to->end(), std::back_inserter(*some),
+               [plain](ConnId conn) { return is_plain(conn) == plain; });
+  return some;
+}
 
 }  // namespace
 
@@ -36,9 +44,13 @@ void Server::end(ConnId conn) {
 }
 
 void Server::ask_history(const Channel& channel, const StartAt& start, PageSink sink, bool removed) {
-  const ConnId conn = conn_as(ConnKind::http, ++last_conn_);
-  pages_.emplace(conn, std::move(sink));
-  feed_(HistoryRequest{conn, channel, start, false, removed});
+  ask_history(HistoryRequest{0, channel, start, false, removed}, std::move(sink));
+}
+
+void Server::ask_history(HistoryRequest request, PageSink sink) {
+  request.conn = conn_as(ConnKind::http, ++last_conn_);
+  pages_.emplace(request.conn, std::move(sink));
+  feed_(std::move(request));
 }
 
 bool Server::deliver(const Effect& effect) {
@@ -58,7 +70,11 @@ bool Server::deliver(const Effect& effect) {
       [&](const auto& value) {
         using T = std::decay_t<decltype(value)>;
         if constexpr (std::is_same_v<T, DeliverStrokes>) {
-          send_all(value.to, std::make_shared<const Effect>(value), value.credit_bytes, value.id_bytes);
+          send_all(those_that_are(false, value.to), std::make_shared<const Effect>(value), value.credit_bytes,
+                   value.id_bytes);
+          return true;
+        } else if constexpr (std::is_same_v<T, DeliverPlain>) {
+          send_all(those_that_are(true, value.to), std::make_shared<const Effect>(value), value.credit_bytes);
           return true;
         } else if constexpr (std::is_same_v<T, DeliverSignals>) {
           send_all(value.to, std::make_shared<const Effect>(value), value.credit_bytes);

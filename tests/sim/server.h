@@ -49,6 +49,8 @@ class Server {
   using PageSink = std::function<void(const HistoryPage&)>;
   /// GET /channels/{channel}/strokes. `removed`: with ?removed=1
   void ask_history(const Channel& channel, const StartAt& start, PageSink sink, bool removed = false);
+  /// It sets the request's `conn`.
+  void ask_history(HistoryRequest request, PageSink sink);
 
   /// False: a client that connects is refused.
   bool takes_clients() const {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "agenda.h"
-#include "documents/documents.h"
 #include "random.h"
 #include "server.h"
+#include "services/documents/documents.h"
 
 namespace inkmesh::sim {
 

@@ -8,6 +8,7 @@
 #include "bounds.h"
 #include "describe.h"
 #include "inkmesh/core_status.h"
+#include "inkmesh/problem_codes.h"
 #include "places.h"
 
 namespace inkmesh::sim {
@@ -23,6 +24,11 @@ constexpr SimUs kSlowUs = 100_ms;
 struct BrokenInvariant {
   const char* what;
 };
+
+bool is_joining_or_removed(const CoreStatus& status) {
+  const std::vector<Problem>& reasons = status.not_ready_reasons;
+  return !reasons.empty() && (reasons[0].code == ProblemCode::joining || reasons[0].code == ProblemCode::removed);
+}
 
 }  // namespace
 
@@ -203,6 +209,7 @@ void SimNode::crash(bool machine) {
   inbox_.clear();
   fed_at_.clear();
   openings_.clear();
+  subscribing_.clear();
   orphan_watch_.on_crash();
   publishing_.clear();
   storing_.clear();
@@ -335,7 +342,7 @@ void SimNode::take_turn() {
       publishing_[{request->conn, request->id}] = {};
     } else if (const auto* subscribe = std::get_if<Subscribe>(&event)) {
       const bool whole = subscribe->start.kind != StartAt::Kind::since && subscribe->start.kind != StartAt::Kind::live;
-      openings_[{subscribe->conn, subscribe->channel}] = Opening{wiring_.agenda.now(), whole};
+      subscribing_[{subscribe->conn, subscribe->id}] = Opening{wiring_.agenda.now(), whole};
     } else if (const auto* ask = std::get_if<HistoryRequest>(&event)) {
       openings_[{ask->conn, ask->channel}] = Opening{wiring_.agenda.now(), ask->start.kind != StartAt::Kind::since};
     }
@@ -388,6 +395,10 @@ void SimNode::advance_surveys() {
   for (const surveys::Lookup& lookup : output.lookups) {
     if (const auto* const given = std::get_if<LogsGiven>(&lookup.question)) {
       feed(MergeLogs{lookup.ticket, *given});
+      continue;
+    }
+    if (const auto* const history = std::get_if<HistoryGiven>(&lookup.question)) {
+      feed(MergeLogs{lookup.ticket, {}, *history});
       continue;
     }
     // A lookup may wait for a checkpoint.
@@ -565,13 +576,17 @@ void SimNode::check(const Effect& effect) {
     wiring_.ack_watch.on_answer(index_, error->conn, *error->id);
   } else if (const auto* take = std::get_if<TakeClients>(&effect)) {
     // It has learned that the others do not count it, and holds its acknowledgements back.
-    if (take->reason.rfind("joining", 0) == 0 || take->reason.rfind("removed", 0) == 0) note_trouble();
+    if (!take->takes && is_joining_or_removed(core_->status())) note_trouble();
   } else if (const auto* subscribed = std::get_if<SendSubscribed>(&effect)) {
     wiring_.ack_watch.on_subscribed(index_, subscribed->channel);
+    if (const auto request = subscribing_.extract({subscribed->conn, subscribed->id}))
+      openings_[{subscribed->conn, subscribed->channel}] = request.mapped();
   } else if (const auto* live = std::get_if<SendLive>(&effect)) {
     const auto opening = openings_.find({live->conn, live->channel});
     if (live->complete && opening != openings_.end() && opening->second.whole && knows_every_quorum()) {
-      checker.complete(id(), live->channel, live->cursor, opening->second.at);
+      // A folded cursor stands for the node's heads. PlainReaders checks that its reader has got them.
+      const Cursor cursor = is_folded(live->cursor) ? core().visible(live->channel) : live->cursor;
+      checker.complete(id(), live->channel, cursor, opening->second.at);
     }
   } else if (const auto* page = std::get_if<HistoryPage>(&effect)) {
     const auto opening = openings_.find({page->conn, page->channel});

@@ -23,9 +23,9 @@
 #include "orphan_watch.h"
 #include "random.h"
 #include "server.h"
+#include "services/surveys/surveys.h"
 #include "sim_documents.h"
 #include "support/memory_store.h"
-#include "surveys/surveys.h"
 #include "trace.h"
 
 namespace inkmesh::sim {
@@ -323,6 +323,8 @@ class SimNode {
     bool whole = false;  ///< from the start of the log or a cursor
   };
   std::map<std::pair<ConnId, Channel>, Opening> openings_;
+  /// Until its `subscribed`, a `live` belongs to the connection's previous subscription.
+  std::map<std::pair<ConnId, RequestId>, Opening> subscribing_;
   OrphanWatch orphan_watch_{wiring_.checker, store_};
   std::map<std::pair<ConnId, RequestId>, std::pair<ClientName, Op>> publishing_;
   std::map<Ticket, std::uint64_t> storing_;

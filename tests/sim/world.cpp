@@ -205,7 +205,11 @@ World::Difference World::list_difference() const {
   for (const auto& node : nodes_) {
     if (!node->up()) continue;
     const std::uint64_t given = core::ClusterMap(node->given(), node->given().nodes.front()).list_hash();
-    if (node->core().hello().list_hash != given) return {{}, node->id() + " has not put its new node list in force"};
+    if (node->core().hello().list_hash == given) continue;
+    const bool is_skipped = !node->core().list_change().skipped.empty();
+    return {{},
+            node->id() + " has not put its new node list in force" +
+                (is_skipped ? ", and reports list_change_skipped" : "")};
   }
   return {};
 }
@@ -303,12 +307,13 @@ void World::add(const Stroke& stroke, Picture& picture) {
   if (!is_new) drawn->second = std::min(drawn->second, place);
 }
 
-std::set<std::pair<ClientName, Op>> World::removed_ops(const Checker::ChannelRecord& record, const Cursor& stored) {
+std::set<std::pair<ClientName, Op>> World::removed_ops(const Checker::ChannelRecord& record, const Cursor& stored,
+                                                       const RangeSet& removes) {
   std::set<std::pair<ClientName, Op>> removed;
   for (const auto& [origin, strokes] : record.strokes) {
     for (const StrokePtr& stroke : strokes) {
       if (stroke == nullptr || stroke->data.empty() || stroke->seq > stored.at(origin)) continue;
-      const bool was_removed = record.removed.has(origin, stroke->seq);
+      const bool was_removed = removes.has(origin, stroke->seq) || core::is_forgotten(removes, origin, stroke->seq);
       if (was_removed) removed.emplace(stroke->client, stroke->op);
     }
   }
@@ -336,7 +341,7 @@ void World::check_pictures(const Channel& channel, const Checker::ChannelRecord&
   }
   // While one of two copies is removed, the other one stays for a moment.
   // Clients that have seen a lost stroke still show it.
-  std::set<std::pair<ClientName, Op>> ops = removed_ops(record, all);
+  std::set<std::pair<ClientName, Op>> ops = removed_ops(record, all, record.removed);
   ops.merge(lost_ops(record));
   const auto without_removed = [&ops](Picture picture) {
     for (const auto& op : ops)
@@ -407,12 +412,12 @@ void World::check_compacted() {
       }
     }
     // Of two copies of a stroke none stays alone.
-    const std::set<std::pair<ClientName, Op>> removed_ops = this->removed_ops(record, checker_.stored(channel));
+    const std::set<std::pair<ClientName, Op>> removed_ops = this->removed_ops(record, all, removed);
     const std::set<std::pair<ClientName, Op>> lost_ops = this->lost_ops(record);
     for (const auto& [origin, strokes] : record.strokes) {
       for (Seq seq = 1; seq <= std::min<Seq>(strokes.size(), checker_.stored(channel).at(origin)); ++seq) {
         const StrokePtr& stroke = strokes[seq - 1];
-        if (stroke == nullptr || record.removed.has(origin, seq) ||
+        if (stroke == nullptr || stroke->data.empty() || record.removed.has(origin, seq) ||
             removed_ops.count({stroke->client, stroke->op}) == 0 || lost_ops.count({stroke->client, stroke->op}) != 0)
           continue;
         checker_.violation(channel, origin + ":" + std::to_string(seq) + " stays, and a copy of it was removed");
@@ -494,8 +499,8 @@ void World::check_told(const Told& told) {
 
 void World::check_left_over() {
   for (const auto& node : nodes_) {
-    // A compaction may have written a removal a moment ago, or an extra copy is being offered.
-    if (run_until_true([&] { return !node->up() || left_over(*node, options_).text.empty(); }, 1_s)) continue;
+    // A removal or its notice may have been written a moment ago, which stays in memory for up to 2 s. Or an extra copy is being offered.
+    if (run_until_true([&] { return !node->up() || left_over(*node, options_).text.empty(); }, 3_s)) continue;
     if (failed()) return;
     const Excess left = left_over(*node, options_);
     checker_.violation(left.channel, node->id() + " still has at the end: " + left.text, left.topic);

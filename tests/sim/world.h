@@ -170,7 +170,8 @@ class World {
   using Picture = std::map<std::pair<ClientName, Op>, Place>;
   static void add(const Stroke& stroke, Picture& picture);
   /// The ops of stored strokes of which a copy was removed.
-  static std::set<std::pair<ClientName, Op>> removed_ops(const Checker::ChannelRecord& record, const Cursor& stored);
+  static std::set<std::pair<ClientName, Op>> removed_ops(const Checker::ChannelRecord& record, const Cursor& stored,
+                                                         const RangeSet& removes);
   /// The ops of strokes that were damaged on all disks.
   static std::set<std::pair<ClientName, Op>> lost_ops(const Checker::ChannelRecord& record);
   void check_pictures(const Channel& channel, const Checker::ChannelRecord& record);

@@ -14,8 +14,8 @@
 
 #include "base/varint.h"
 #include "model/deleted_channels.h"
+#include "services/yjs/stroke_data.h"
 #include "store/lmdb/lmdb_store.h"
-#include "yjs/stroke_data.h"
 
 namespace inkmesh::store {
 namespace {

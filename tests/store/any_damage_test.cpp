@@ -134,7 +134,7 @@ class Trial {
       append.items.push_back(truth_[channel].items[seq]);
     return append;
   }
-  void append_to_all(Store& store, Seq after, Seq last) const {
+  void append_to_all(DiskStore& store, Seq after, Seq last) const {
     Append all;
     for (unsigned channel = 0; channel < kChannels; ++channel) {
       for (const Append::Item& item : part(channel, after, last).items)
@@ -144,7 +144,7 @@ class Trial {
   }
 
   /// Leaves free pages, a history, and four entries in the WAL.
-  void fill(Store& store) const {
+  void fill(DiskStore& store) const {
     written(store.put_meta({{kCompleteMark, "7"}}));
     for (const auto& [name, value] : kNotes)
       written(store.put_meta({{name, value}}));
@@ -174,7 +174,7 @@ class Trial {
   }
 
   /// As a node does, it exits on an error without closing the store.
-  Exit serve(Store& store) const try {
+  Exit serve(DiskStore& store) const try {
     store.check_files();
     store.at_start();
     auto notes = store.meta();
@@ -205,7 +205,7 @@ class Trial {
   }
 
   /// Supplies what the store asks for, as peers do. Returns true if that was necessary.
-  bool compare_strokes(Store& store, bool may_lack) const {
+  bool compare_strokes(DiskStore& store, bool may_lack) const {
     bool has_repaired = false;
     for (unsigned number = 0; number < kChannels; ++number) {
       const Channel channel = channel_of(number);

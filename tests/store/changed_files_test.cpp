@@ -20,12 +20,12 @@ std::unique_ptr<WalStore> open_at(const std::string& folder, std::size_t blocks 
                                     WalSettings{folder, blocks * kWalBlockBytes, std::chrono::hours(1)});
 }
 
-void draw(Store& store, Seq first, Seq last) {
+void draw(DiskStore& store, Seq first, Seq last) {
   for (Seq seq = first; seq <= last; ++seq)
     ASSERT_EQ(write(store, make_append("drawing", kA, seq, seq)).result, WriteResult::ok);
 }
 
-void expect_end(Store& store, const std::string& reason) {
+void expect_end(DiskStore& store, const std::string& reason) {
   EXPECT_THAT(refusal([&] { store.check_files(); }), HasSubstr(reason));
   EXPECT_THROW(store.check_part({}), StoreError);
   EXPECT_EQ(write(store, make_append("other", kA, 1, 1)).result, WriteResult::fatal);

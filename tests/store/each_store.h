@@ -9,49 +9,49 @@
 #include <type_traits>
 
 #include "fixture.h"
-#include "support/memory_store.h"
+#include "support/fake_tables.h"
 
 namespace inkmesh::store {
 
 struct Lmdb {
-  std::unique_ptr<Store> open() const {
+  std::unique_ptr<DiskStore> open() const {
     return open_lmdb(folder);
   }
   TemporaryFolder folder;
-  std::unique_ptr<Store> store = open();
+  std::unique_ptr<DiskStore> store = open();
 };
 
 /// All strokes stay in the memtables.
 struct InMemtables {
-  std::unique_ptr<Store> open() const {
+  std::unique_ptr<DiskStore> open() const {
     return open_wal_store(folder);
   }
   TemporaryFolder folder;
-  std::unique_ptr<Store> store = open();
+  std::unique_ptr<DiskStore> store = open();
 };
 
 /// Checkpoints run all the time: a segment has room for few strokes.
 struct WithCheckpoints {
-  std::unique_ptr<Store> open() const {
+  std::unique_ptr<DiskStore> open() const {
     return open_wal_store(folder, std::chrono::milliseconds(0), 8 * kWalBlockBytes);
   }
   TemporaryFolder folder;
-  std::unique_ptr<Store> store = open();
+  std::unique_ptr<DiskStore> store = open();
 };
 
 struct Memory {
-  std::unique_ptr<Store> store = std::make_unique<MemoryStore>();
+  std::unique_ptr<DiskStore> store = std::make_unique<FakeTables>();
 };
 
 template <typename Kind>
 class EachStore : public testing::Test {
  protected:
-  Store& store() {
+  DiskStore& store() {
     return *kind_.store;
   }
 
   /// The store after a restart of the process. The store in memory stays.
-  Store& restarted() {
+  DiskStore& restarted() {
     if constexpr (!std::is_same_v<Kind, Memory>) {
       kind_.store.reset();
       kind_.store = kind_.open();

@@ -167,7 +167,7 @@ class TemporaryFolder {
   std::string path_;
 };
 
-inline std::unique_ptr<Store> open_lmdb(const TemporaryFolder& folder, std::uint64_t map_size_bytes = 64 * kMiB) {
+inline std::unique_ptr<TableStore> open_lmdb(const TemporaryFolder& folder, std::uint64_t map_size_bytes = 64 * kMiB) {
   return open_lmdb_store({folder.path(), map_size_bytes});
 }
 

@@ -97,20 +97,33 @@ std::string encode_removed_ops(std::string_view key, Op first) {
   return with_checksum(key, body);
 }
 
+Records without_sizes(Records index) {
+  index.erase(index.lower_bound(index_key(IndexKind::parts)), index.end());
+  for (auto& [key, value] : index) {
+    if (key.front() != static_cast<char>(IndexKind::channel)) continue;
+    IndexEntry entry = decode_entry({key, value});
+    entry.bytes = 0;
+    value = encode_entry(key, entry);
+  }
+  return index;
+}
+
 void convert(const std::string& folder) {
   const std::string file = folder + "/data.mdb";
   KnownOps known;
   const Records removed = single_strokes(RecordKind::history, stored_records(file, "removed"), known);
   const Records strokes = single_strokes(RecordKind::strokes, stored_records(file, "strokes"), known);
   const Records ops = single_ops(stored_records(file, "ops"), known);
+  const Records index = without_sizes(stored_records(file, "index"));
   Records meta = stored_records(file, "meta");
-  for (const char* later : {"checksums", "packed removed", "packed strokes", "upgrade"})
+  for (const char* later : {"checksums", "measured", "packed removed", "packed strokes", "upgrade"})
     meta.erase(later);
   meta["format"] = from_hex("04000000");
   with_tables(folder, [&](MDB_txn* txn) {
     replace_table(txn, "removed", removed);
     replace_table(txn, "strokes", strokes);
     replace_table(txn, "ops", ops);
+    replace_table(txn, "index", index);
     const MDB_dbi table = replace_table(txn, "meta", meta);
     write_stamp(txn, table, read_stamp(txn, table));
   });

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <future>
 #include <mutex>
 #include <stdexcept>
 #include <thread>
@@ -15,7 +16,7 @@
 #include "fixture.h"
 #include "store/store_threads.h"
 #include "store/stroke_data.h"
-#include "support/memory_store.h"
+#include "support/fake_tables.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::store_threads_test {
@@ -93,25 +94,25 @@ Read read_numbered(Ticket ticket) {
 }
 
 /// A memory store whose writes wait at a gate. It records the strokes of each write.
-class GatedStore : public MemoryStore {
+class GatedStore : public FakeTables {
  public:
   WriteOutcome append(const std::vector<const Append*>& groups) override {
     std::size_t strokes = 0;
     for (const Append* group : groups)
       strokes += group->items.size();
     pass(strokes);
-    return MemoryStore::append(groups);
+    return FakeTables::append(groups);
   }
   WriteOutcome repair(const Repair& repair) override {
     pass(0);
-    return MemoryStore::repair(repair);
+    return FakeTables::repair(repair);
   }
   ReadDone read(const Read& read) override {
     if (broken) throw StoreError("a broken page");
-    return MemoryStore::read(read);
+    return FakeTables::read(read);
   }
   StoreUsage usage() override {
-    StoreUsage usage = MemoryStore::usage();
+    StoreUsage usage = FakeTables::usage();
     const std::lock_guard lock(mutex_);
     usage.map_bytes = 1'000'000;
     usage.capacity_bytes = 1'000;
@@ -185,9 +186,9 @@ TEST(StoreThreads, MetaEntriesInARowShareACommit) {
 }
 
 TEST(StoreThreads, AMetaEntryWaitsForRoomAndNoAppendOvertakesIt) {
-  struct NoRoomForMeta : MemoryStore {
+  struct NoRoomForMeta : FakeTables {
     WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override {
-      return is_full ? WriteOutcome{WriteResult::full, "no room"} : MemoryStore::put_meta(entries);
+      return is_full ? WriteOutcome{WriteResult::full, "no room"} : FakeTables::put_meta(entries);
     }
     std::atomic<bool> is_full{true};
   } store;
@@ -206,8 +207,47 @@ TEST(StoreThreads, AMetaEntryWaitsForRoomAndNoAppendOvertakesIt) {
   EXPECT_EQ(store.meta()["note"], "2");
   threads.submit(numbered(3, 1, 3));
   EXPECT_EQ(answers.next<Committed>().ticket, 3U);
-  EXPECT_EQ(store.position(), 1U);
+  EXPECT_EQ(store.memory.position(), 1U);
   EXPECT_EQ(threads.stats().meta.flushed, 2U);
+}
+
+TEST(StoreThreads, AppendsDoNotWaitForAMetaEntryThatMayWait) {
+  struct LockedTables : FakeTables {
+    WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override {
+      if (written.empty()) waiting.set_value();
+      is_unlocked.wait();
+      written = entries.back().value;
+      return {};
+    }
+    std::promise<void> waiting;
+    std::promise<void> unlock;
+    std::shared_future<void> is_unlocked = unlock.get_future();
+    std::string written;
+  } store;
+  Answers answers;
+  {
+    StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+    threads.submit(MetaEntry{"state", "old", true});
+    store.waiting.get_future().wait();
+    threads.submit(numbered(1, 1));
+    EXPECT_EQ(answers.next<Committed>().ticket, 1U);
+    threads.submit(MetaEntry{"state", "new"});
+    store.unlock.set_value();
+  }
+  EXPECT_EQ(store.written, "new");
+}
+
+TEST(StoreThreads, TheLastValueOfAMetaEntryIsStoredWhicheverMayWait) {
+  for (unsigned may_wait = 0; may_wait < 8; ++may_wait) {
+    FakeTables store;
+    Answers answers;
+    {
+      StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+      for (const unsigned bit : {1U, 2U, 4U})
+        threads.submit(MetaEntry{"state", std::to_string(bit), (may_wait & bit) != 0});
+    }
+    EXPECT_EQ(store.meta()["state"], "4") << may_wait;
+  }
 }
 
 TEST(StoreThreads, ASpareCopyWaitsForOtherWritesAndIsStoredWithoutThem) {
@@ -280,7 +320,7 @@ TEST(StoreThreads, AfterAFailureAppendsFailUntilTheNextGeneration) {
   threads.submit(numbered(1, 1, 5));
   store.await_write();
   threads.submit(numbered(2, 2, 5));
-  store.refuse_next(WriteResult::full);
+  store.memory.refuse_next(WriteResult::full);
   store.open_gate();
   EXPECT_EQ(answers.next<AppendFailed>().ticket, 1U);
   const auto second = answers.next<AppendFailed>();
@@ -304,7 +344,7 @@ TEST(StoreThreads, OldAndNewGenerationsInOneGroupGetDifferentAnswers) {
   GatedStore store;
   Answers answers;
   StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
-  store.refuse_next(WriteResult::full);
+  store.memory.refuse_next(WriteResult::full);
   threads.submit(numbered(1, 1, 1));
   EXPECT_EQ(answers.next<AppendFailed>().ticket, 1U);
 
@@ -477,7 +517,7 @@ TEST(StoreThreads, TheHistoryMakesRoomAndIsNoReasonToRefuseStrokes) {
 TEST(StoreThreads, AFatalWriteIsReportedOnceAndNotAnswered) {
   GatedStore store;
   Answers answers;
-  store.refuse_next(WriteResult::fatal);
+  store.memory.refuse_next(WriteResult::fatal);
   {
     StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
     threads.submit(numbered(1, 1));

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "fixture.h"
-#include "support/memory_store.h"
+#include "support/fake_tables.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::verifier_test {
@@ -23,7 +23,7 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 /// A store of 100 parts. Part 50 has a damaged stroke.
-class CheckedStore : public MemoryStore {
+class CheckedStore : public FakeTables {
  public:
   std::optional<Checked> check_part(const std::string& from) override {
     if (broken) throw StoreError("a broken page");
@@ -43,7 +43,7 @@ class CheckedStore : public MemoryStore {
     return checked;
   }
   StoreUsage usage() override {
-    StoreUsage usage = MemoryStore::usage();
+    StoreUsage usage = FakeTables::usage();
     usage.used_bytes = 100'000;
     return usage;
   }
@@ -184,7 +184,7 @@ TEST_F(VerifierTest, ABrokenStoreIsReported) {
 }
 
 TEST(VerifierWithoutADisk, HasNothingToCheck) {
-  MemoryStore store;
+  FakeTables store;
   {
     Verifier verifier(
         store, [](DamageFound&&) {}, [](const std::string&) {});

@@ -179,6 +179,14 @@ PutToRestDone MemoryIndex::answer(const PutToRest& query) {
   return {true};
 }
 
+AddedToHistory MemoryIndex::answer(const AddToHistory& query) {
+  const auto entry = entries_.find(key_of(query.channel));
+  if (entry == entries_.end() || query.entries.empty()) return {true};
+  entry->second.stored.is_changed = true;
+  const auto is_older = [](const auto& a, const auto& b) { return a.removed_at < b.removed_at; };
+  return {true, std::min_element(query.entries.begin(), query.entries.end(), is_older)->removed_at};
+}
+
 GivenAway MemoryIndex::answer(const GiveAway& query) {
   GivenAway gone;
   for (const GiveAway::Item& item : query.items) {

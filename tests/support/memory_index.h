@@ -40,6 +40,8 @@ class MemoryIndex {
   RangesSummed answer(const SumRanges& query);
   PutToRestDone answer(const PutToRest& query);
   GivenAway answer(const GiveAway& query);
+  /// As if all entries were added.
+  AddedToHistory answer(const AddToHistory& query);
   ChangePage answer(const ChangesWanted& wanted) const;
   NamePage answer(const NamesWanted& wanted) const;
 

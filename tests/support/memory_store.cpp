@@ -5,6 +5,7 @@
 #include <memory>
 #include <variant>
 
+#include "model/drawing_size.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 
@@ -191,11 +192,52 @@ const MemoryStore::Records* MemoryStore::find(const Channel& channel, std::strin
   return records == found->second.origins.end() ? nullptr : &records->second;
 }
 
-IndexAnswer MemoryStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/) {
+StoreAtStart MemoryStore::at_start() {
+  const Lock lock(mutex_);
+  const StoreAtStart indexed = index_.at_start();
+  return {channels_.size(), indexed.deletions, indexed.of_deletions, true, position_};
+}
+
+IndexAnswer MemoryStore::ask(const IndexQuery& query) {
   const Lock lock(mutex_);
   if (const auto* const give = std::get_if<GiveAway>(&query)) return give_away(*give);
+  if (const auto* const add = std::get_if<AddToHistory>(&query)) return add_removed(*add);
   if (std::holds_alternative<PutToRest>(query) && used_bytes_ >= map_bytes_) return PutToRestDone{};
+  if (const auto* const look_up = std::get_if<LookUp>(&query)) {
+    LookedUp found = index_.answer(*look_up);
+    for (std::size_t next = 0; next < found.channels.size(); ++next) {
+      found.channels[next].bytes = bytes_of(look_up->channels[next]);
+      found.channels[next].drawing_bytes = bytes_of_drawing(drawing_of(look_up->channels[next]));
+    }
+    return found;
+  }
   return std::visit([this](const auto& one) -> IndexAnswer { return index_.answer(one); }, query);
+}
+
+std::uint64_t MemoryStore::bytes_of(const Channel& channel) const {
+  const auto found = channels_.find(channel);
+  if (found == channels_.end()) return 0;
+  std::uint64_t bytes = 0;
+  for (const auto& [origin, records] : found->second.origins) {
+    for (const Record& record : records)
+      bytes += core::counted_bytes(*record.stroke);
+  }
+  for (const auto& [place, removed] : found->second.history)
+    bytes += core::counted_bytes(*removed.stroke);
+  return bytes;
+}
+
+std::uint64_t MemoryStore::bytes_of_drawing(std::string_view drawing) const {
+  std::uint64_t bytes = bytes_of(Channel(drawing));
+  auto part = channels_.lower_bound(file_channel(drawing, {}));
+  for (; part != channels_.end() && drawing_of(part->first) == drawing; ++part)
+    bytes += bytes_of(part->first);
+  return bytes;
+}
+
+std::uint64_t MemoryStore::drawing_bytes(const Channel& drawing) const {
+  const Lock lock(mutex_);
+  return bytes_of_drawing(drawing);
 }
 
 std::optional<ChangePage> MemoryStore::changes(const ChangesWanted& wanted) {
@@ -223,6 +265,25 @@ GivenAway MemoryStore::give_away(const GiveAway& query) {
     strokes += erase_records(item.channel);
   }
   return {index_.answer(possible).channels, strokes};
+}
+
+AddedToHistory MemoryStore::add_removed(const AddToHistory& query) {
+  AddedToHistory added{true};
+  for (const auto& [stroke, removed_at] : query.entries) {
+    const Records* const records = find(query.channel, stroke->origin);
+    if (records == nullptr || stroke->seq > head_of(*records)) continue;
+    ChannelRecords& channel = channels_.at(query.channel);
+    const Record& record = (*records)[place_of(*records, stroke->seq)];
+    const bool belongs = record.damaged || core::is_gap_of(*record.stroke, *stroke);
+    if (!belongs || core::is_forgotten(channel.forgotten, stroke->origin, stroke->seq) ||
+        channel.history.count({stroke->origin, stroke->seq}) != 0)
+      continue;
+    if (!query.may_write || used_bytes_ >= map_bytes_) return {};
+    channel.history[{stroke->origin, stroke->seq}] = Removed{stroke, removed_at};
+    added.oldest_removed = added.oldest_removed == 0 ? removed_at : std::min(added.oldest_removed, removed_at);
+  }
+  if (added.oldest_removed != 0) index_.answer(query);
+  return added;
 }
 
 bool MemoryStore::has_channel(const Channel& channel) const {
@@ -265,12 +326,14 @@ bool MemoryStore::read_records(const Records& records, const Origin& origin, con
     for (StrokePtr stroke = channel.removed(origin, after + 1, head_of(records)); stroke != nullptr;
          stroke = channel.removed(origin, stroke->seq + 1, head_of(records))) {
       if (!page.add(stroke)) return false;
+      done.removed_at.push_back(channel.history.at({origin, stroke->seq}).at);
     }
     return true;
   }
   for (std::size_t at = place_of(records, after + 1); at < records.size(); ++at) {
     const Record& record = records[at];
     const StrokePtr& stroke = record.stroke;
+    if (!read.upto.empty() && first_seq(*stroke) > read.upto.at(origin)) break;
     if (record.damaged) {
       done.damaged.push_back({origin, std::max(first_seq(*stroke), after + 1)});
       return true;
@@ -330,6 +393,13 @@ StoreUsage MemoryStore::usage() {
 
 Compacted MemoryStore::compact(const Compact& compact) {
   const Lock lock(mutex_);
+  const std::uint64_t before = bytes_of(compact.channel);
+  Compacted answer = compact_records(compact);
+  answer.freed_bytes = before - bytes_of(compact.channel);
+  return answer;
+}
+
+Compacted MemoryStore::compact_records(const Compact& compact) {
   Compacted answer;
   answer.ticket = compact.ticket;
   answer.channel = compact.channel;

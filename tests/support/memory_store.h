@@ -11,36 +11,37 @@
 #include <utility>
 #include <vector>
 
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 #include "support/memory_index.h"
 
 namespace inkmesh::store {
 
 /// Deterministic: ordered containers, no clock, no randomness. The faults may be injected from any thread.
-class MemoryStore : public Store {
+class MemoryStore final : public Store {
  public:
   MemoryStore() = default;
   /// `map_bytes`: the capacity, by stroke_bytes(). An append past it is refused as full.
   explicit MemoryStore(std::uint64_t map_bytes) : map_bytes_(map_bytes) {}
 
+  StoreAtStart at_start() override;
   WriteOutcome append(const std::vector<const Append*>& groups) override;
   std::uint64_t position() const override;
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
-  using Store::ask;
-  /// Leaves the `newer` strokes out.
-  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
-  std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
-  std::optional<NamePage> names(const NamesWanted& wanted) override;
-  Seq head(const Channel& channel, std::string_view origin) const override;
-  bool has_channel(const Channel& channel) const override;
+  IndexAnswer ask(const IndexQuery& query) override;
   ReadDone read(const Read& read) override;
   std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
-  Op highest_op(const Channel& channel, const ClientName& client) override;
-  StoreUsage usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
+
+  // The same answers as those of a DiskStore.
+  StoreUsage usage();
+  Seq head(const Channel& channel, std::string_view origin) const;
+  bool has_channel(const Channel& channel) const;
+  Op highest_op(const Channel& channel, const ClientName& client);
+  std::optional<ChangePage> changes(const ChangesWanted& wanted);
+  std::optional<NamePage> names(const NamesWanted& wanted);
 
   /// A new process uses the store, as if it were opened again.
   void begin_process(const Epoch& process);
@@ -66,6 +67,8 @@ class MemoryStore : public Store {
   /// The stored stroke; null when it is damaged or not stored.
   StrokePtr intact(const Channel& channel, std::string_view origin, Seq seq) const;
   bool has_in_history(const Channel& channel, const Origin& origin, Seq seq) const;
+  /// See StoredChannel.
+  std::uint64_t drawing_bytes(const Channel& drawing) const;
   /// The number of damaged strokes.
   std::uint64_t damaged() const;
 
@@ -97,7 +100,11 @@ class MemoryStore : public Store {
   bool put(const Append::Item& item);
   const Records* find(const Channel& channel, std::string_view origin) const;
   void replace(Records& records, const StrokePtr& stroke);
+  std::uint64_t bytes_of(const Channel& channel) const;
+  std::uint64_t bytes_of_drawing(std::string_view drawing) const;
+  Compacted compact_records(const Compact& compact);
   GivenAway give_away(const GiveAway& query);
+  AddedToHistory add_removed(const AddToHistory& query);
   /// Returns how many records there were.
   std::uint64_t erase_records(const Channel& channel);
   static Seq head_of(const Records& records);

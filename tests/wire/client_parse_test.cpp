@@ -98,8 +98,10 @@ TEST(ClientParse, SignalUnsubscribePresence) {
   EXPECT_EQ(parsed<SignalSent>(R"({"type":"signal","channel":"c","key":"at","data":1})").signal.key, "at");
   const std::string start = R"({"type":"signal","channel":"c","data":1,"to":)";
   EXPECT_EQ(parsed<SignalSent>(start + R"("bob"})").to, "bob");
-  for (const char* no_name : {"null}", R"(""})", R"({"x":1}})", "[1,2]}", R"("the whole class"})"})
+  for (const char* no_name : {"null}", R"(""})", R"({"x":1}})", "[1,2]}", R"("the whole class"})", R"(["#fff"]})"})
     EXPECT_EQ(parsed<SignalSent>(start + no_name).to, "") << no_name;
+  for (const char* names : {R"(["bob"]})", R"([null,"Ann Lee","bob"]})"})
+    EXPECT_TRUE(std::holds_alternative<SendError>(parse_request(start + names))) << names;
   EXPECT_EQ(parsed<Unsubscribe>(R"({"type":"unsubscribe","id":4,"channel":"c"})").id, 4U);
   EXPECT_EQ(parsed<PresenceRequest>(R"({"type":"presence","id":0,"channel":"c"})").channel, "c");
 }
@@ -226,18 +228,32 @@ TEST(ClientParse, Last) {
     EXPECT_EQ(last.start.kind, StartAt::Kind::last);
     EXPECT_EQ(last.start.last, count);
   }
-  EXPECT_EQ(parsed<Subscribe>(subscribe + R"("last":5,"cursor":{}})").start.kind, StartAt::Kind::cursor);
-  for (const char* bad : {"10001", "4294967297", "-1", "1.0", "\"5\""}) {
-    expect_refused(subscribe + R"("last":)" + bad + "}", ErrorCode::bad_message, 1,
-                   "last must be a whole number from 0 to 10000, in digits only");
+}
+
+TEST(ClientParse, ALastThatCannotSelectTheStartBelongsToTheApp) {
+  const auto kind_with = [](const std::string& fields) {
+    return parsed<Subscribe>(R"({"type":"subscribe","id":1,"channel":"c",)" + fields + "}").start.kind;
+  };
+  for (const std::string own : {"10001", "4294967297", "1798761600000", "1e30", "-1", "1.5", "\"5\"", "null", "false",
+                                "true", "\"\"", "\"ann\"", "\"2026-01-02\"", "{}", "[5]", "0", "5"}) {
+    const bool is_count = own == "0" || own == "5";
+    EXPECT_EQ(kind_with(R"("last":)" + own), is_count ? StartAt::Kind::last : StartAt::Kind::full) << own;
+    EXPECT_EQ(kind_with(R"("since":1,"last":)" + own), StartAt::Kind::since) << own;
+    EXPECT_EQ(kind_with(R"("live":true,"last":)" + own), StartAt::Kind::live) << own;
+    EXPECT_EQ(kind_with(R"("cursor":{},"last":)" + own), StartAt::Kind::cursor) << own;
   }
-  for (const char* no_count : {"null", "false", "true", "\"\"", "\"ann\"", "\"2026-01-02\"", "\"1.2.3\"", "{}"}) {
-    const auto ignored = parsed<Subscribe>(subscribe + R"("live":true,"last":)" + no_count + "}");
-    EXPECT_EQ(ignored.start.kind, StartAt::Kind::live) << no_count;
-  }
-  for (const char* other : {R"("since":1})", R"("live":true})"}) {
-    expect_refused(subscribe + R"("last":5,)" + other, ErrorCode::bad_message, 1,
-                   "only one of last, since and live can be given");
+}
+
+TEST(ClientParse, NamesThatBeginWithXAreFreeForApps) {
+  std::string own;
+  for (const std::string name : {"type", "id", "channel", "last", "to", "token", "dry_run", "ttl", "before", "soft"})
+    own += R"(,"x_)" + name + R"(":["ann"],"x-)" + name + R"(":1)";
+  for (const std::string type :
+       {"hello", "token", "subscribe", "unsubscribe", "publish", "signal", "presence", "delete", "ping"}) {
+    const std::string fields = R"({"type":")" + type + R"(","id":1,"channel":"c","op":1,"data":1,"token":"t")";
+    const bool is_deletion = type == "delete";  // `op` would be a filter
+    const std::string message = (is_deletion ? R"({"type":"delete","id":1,"channel":"c")" : fields) + own + "}";
+    EXPECT_FALSE(std::holds_alternative<SendError>(parse_request(message))) << type;
   }
 }
 
@@ -388,6 +404,27 @@ TEST(ClientParse, AnHttpPublishMayRemoveStrokes) {
   ASSERT_TRUE(std::holds_alternative<Publish>(good));
   EXPECT_EQ(*std::get<Publish>(good).removes, RangeSet({{"ws1~5k2m9x1q", {{1, 2}}}}));
   EXPECT_TRUE(std::holds_alternative<SendError>(parse_http_publish("c", R"({"client":"b","op":3,"removes":{}})")));
+}
+
+TEST(ClientParse, AnHttpPublishNeedsNeitherClientNorOp) {
+  for (const char* const body : {R"({"data":"hi"})", R"({"client":null,"op":null,"data":"hi"})"}) {
+    const auto publish = std::get<Publish>(parse_http_publish("c", body));
+    EXPECT_EQ(publish.client, "");
+    EXPECT_EQ(publish.op, 0U);
+    EXPECT_EQ(publish.data, R"("hi")");
+  }
+}
+
+TEST(ClientParse, ThePlaceOfAPageIsReadAsItWasWritten) {
+  HistoryPage page;
+  page.before = PaintingPlace{1795500186979104, "my-node~5k2m9x1q", 43};
+  ASSERT_THAT(encode(page), testing::HasSubstr(R"("before":"1795500186979104-43-my-node~5k2m9x1q")"));
+  const PaintingPlace read = parse_place("1795500186979104-43-my-node~5k2m9x1q").value();
+  EXPECT_FALSE(read < *page.before || *page.before < read);
+  EXPECT_TRUE(parse_place("1795500186979104-0-"));
+  for (const char* const other :
+       {"", "1795500186979104", "1-2", "1-2-ann", "-1-2-", "2026-12-01", "99999999999999999-1-"})
+    EXPECT_FALSE(parse_place(other)) << other;
 }
 
 TEST(ClientParse, HttpPublish) {

@@ -74,8 +74,8 @@ TEST(MeshCodec, BytesAreTheGrammars) {
             "7"s);  // duplicate, same author, -1, +2
   EXPECT_EQ(encode(Hello{"ws1", "5k2m9x1q", 0x0807060504030201, "", true}),
             "\x07\x03ws1\x08"s
-            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\xFF"s +
-                std::string(39, '\0'));
+            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\xFF\x07"s +
+                std::string(38, '\0'));
 }
 
 /// The strokes 5 to 300 of an origin were removed; one of them removed 1 and 2 of another one. After them a removal.
@@ -132,15 +132,19 @@ TEST(MeshCodec, ASenderOfAnotherVersionCanBeNamed) {
     EXPECT_FALSE(sender_of(other));
 }
 
-TEST(MeshCodec, AHelloOfAReleaseWithOtherTagsIsOutdated) {
+TEST(MeshCodec, AHelloOfAReleaseBeforeThePreviousOneIsOutdated) {
   Hello hello{"ws1", "5k2m9x1q"};
   EXPECT_FALSE(is_outdated(encode(hello)));
   const std::string without_profile = encode(hello).substr(0, 25);
   EXPECT_TRUE(is_outdated(without_profile));
   EXPECT_FALSE(decode_hello(without_profile));
   EXPECT_FALSE(is_outdated(without_profile.substr(0, 24))) << "cut short";
-  hello.profile.capabilities = 7;
-  EXPECT_TRUE(is_outdated(encode(hello)));
+  for (const std::uint64_t capabilities : {7U, 127U}) {
+    hello.profile.capabilities = capabilities;
+    EXPECT_TRUE(is_outdated(encode(hello))) << capabilities;
+  }
+  hello.profile.capabilities = 255;
+  EXPECT_FALSE(is_outdated(encode(hello))) << "release 0.5.0";
 }
 
 TEST(MeshCodec, FieldsOfLaterReleasesAtTheEndOfAHelloAreIgnored) {

@@ -112,10 +112,22 @@ SurveyQuestion survey_question(Random& r) {
     const StrokeRun run = random_run(r, 3);
     return GivenLog{run.channel(), run.origin(), first_seq(*run.strokes.front()) - 1, r.bits(), run.strokes};
   };
+  const auto history = [&r] {
+    HistoryGiven given{{}, r.chance(2)};
+    while (given.strokes.empty()) {
+      for (const StrokePtr& stroke : random_run(r, 3).strokes) {
+        if (stroke->gap == nullptr) given.strokes.push_back({stroke, r.number()});
+      }
+    }
+    return given;
+  };
   const std::vector<Question> kinds{
+      history(),
       LogsGiven{some<GivenLog>(r, 3, log), r.number()},
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
+      SizesWanted{static_cast<SizesWanted::Kind>(r.between(0, 2)),
+                  {r.chance(2), r.channel().substr(0, 3), "", r.between(1, kEntriesMax)}},
       ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)},
       CopiesWanted{copy_position(r)},
       StrokesWanted{some<StrokesWanted::Item>(r, 3, item)},
@@ -127,6 +139,9 @@ SurveyAnswer survey_answer(Random& r) {
   const auto entry = [&r] {
     if (r.chance(4)) return DrawingEntry{{}, 0, 0, std::string(kDrawingIdBytes, static_cast<char>(r.bits()))};
     return DrawingEntry{r.channel(), r.bits(), r.number()};
+  };
+  const auto sized_entry = [&r] {
+    return DrawingEntry{r.channel(), r.bits(), r.number(), {}, r.chance(2) ? std::optional(r.number()) : std::nullopt};
   };
   const auto connection = [&r] {
     return ConnectionEntry{r.client(), user_id(r), some<Channel>(r, 3, [&r] { return r.channel(); }), r.number(3)};
@@ -140,9 +155,12 @@ SurveyAnswer survey_answer(Random& r) {
                       some<NumberRange>(r, 3, lost)};
   };
   const std::vector<Findings> kinds{
+      HistoryReceipt{static_cast<HistoryReceipt::State>(r.between(0, 4)),
+                     some<NodeId>(r, 3, [&r] { return r.node(); })},
       Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt), r.number()},
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
       NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
+      SizePage{{some<DrawingEntry>(r, 4, sized_entry), r.chance(2) ? r.channel() : ""}, r.number()},
       ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},
       CopyPage{some<StoredCopy>(r, 3,
                                 [&r] {
@@ -280,13 +298,14 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(LacksStroke{r.channel(), r.origin(), r.number(1)});
   all.push_back(HashWanted{r.channel(), r.origin(), r.number(1)});
   all.push_back(HashFound{r.channel(), r.origin(), r.number(1), r.bits()});
-  all.push_back(Expunged{r.channel()});
   all.push_back(ListProgress{r.bits(), static_cast<ListProgress::Stage>(r.between(0, 2)), r.chance(2)});
   all.push_back(Uncounted{});
   all.push_back(DroppingCopies{some<Channel>(r, 4, [&r] { return r.channel(); })});
   all.push_back(MayDropCopies{r.bits(), r.bits()});
   all.push_back(DropCopies{r.bits(), r.bits()});
   all.push_back(LossReport{r.chance(2), {r.number(), r.chance(2), some<NodeId>(r, 4, [&r] { return r.node(); })}});
+  all.push_back(SizeReport{r.channel(), r.number()});
+  all.push_back(BacklogReport{r.number() % 2 == 0});
   return all;
 }
 

@@ -294,9 +294,11 @@ function useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile
     if (state.waiting > 0) frame.visit.changed(Date.now());
   }, [drawing, state, readOnly, isComplete, error, hasUnstoredFile]);
   useEffect(() => {
+    if (excalidraw) frame.gate.rescue = () => rescueShapes(frame.unsaved(), excalidraw, drawing?.strokes ?? []);
+  }, [drawing, excalidraw]);
+  useEffect(() => {
     if (!excalidraw) return;
     frame.visit.preview = () => previewOf(excalidraw, !encryption);
-    frame.gate.rescue = () => rescueShapes(frame.unsaved(), excalidraw.getFiles());
     const focus = () => document.querySelector('#board .excalidraw').focus();
     frame.on('done', focus);
     frame.on('goTo', ({ client, name }) => {

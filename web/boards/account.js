@@ -1,5 +1,6 @@
 // Signing in and out, and what the start page shows of it: the person's name, or how to get in.
 import { homeAddress } from '../common/address.js';
+import { atMost } from '../common/at_most.js';
 import { element, icon } from '../common/dom.js';
 import {
   acceptInvitation,
@@ -137,8 +138,7 @@ export class Account {
   async #confirmLeaving(person, question) {
     const texts = this.#texts;
     const all = [texts.forgetUnsaved, texts.signOutKeys]; // if the entries cannot be read
-    const late = new Promise((resolve) => setTimeout(resolve, READ_MS, all));
-    const warnings = await Promise.race([this.#warningsFor(person).catch(() => all), late]);
+    const warnings = await atMost(READ_MS, this.#warningsFor(person), all).catch(() => all);
     return confirmAction(texts, { ...question, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' });
   }
 
@@ -150,7 +150,7 @@ export class Account {
       () => true,
       () => false,
     );
-    const isListed = await Promise.race([synced, new Promise((resolve) => setTimeout(resolve, SYNC_MS, false))]);
+    const isListed = await atMost(SYNC_MS, synced, false);
     const unlisted = isListed ? [] : [texts.listOffline];
     const [entries, isUnsaved] = await Promise.all([allEntries(prefix), findUnsaved()]);
     /** @param {string} warning @param {typeof entries} affected */

@@ -182,8 +182,8 @@ export class CardMenu {
   async #delete(card) {
     const { entry } = card;
     const texts = this.#texts;
-    const text =
-      placesOfDrawing(entry).length > 1 ? `${texts.deleteQuestion} ${texts.deleteBoth}` : texts.deleteQuestion;
+    const both = placesOfDrawing(entry).length > 1 ? [texts.deleteBoth] : [];
+    const text = [texts.deleteQuestion, ...both, texts.copiesStay, texts.titleStays].join(' ');
     const question = { action: texts.delete, subject: headingOf(entry, texts), text, warnings: [] };
     if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
     await this.#deleteOnNodes(entry);

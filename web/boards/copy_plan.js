@@ -1,5 +1,5 @@
 // What a duplicate of a board or pad consists of: all that can be seen today, and neither what was deleted nor who drew it.
-import { join, readStrokes } from '../excalidraw/elements.js';
+import { completed, join, readStrokes } from '../excalidraw/elements.js';
 import { placeOf } from '../pad/ink.js';
 
 /** @typedef {import('../client/drawing.js').DrawnStroke} Stroke */
@@ -8,10 +8,11 @@ import { placeOf } from '../pad/ink.js';
 export const isTitle = ({ data }) => typeof data?.title === 'string' && Array.isArray(data.gone);
 
 /**
- * @param {readonly Stroke[]} strokes The drawing, in painting order.
+ * @param {readonly Stroke[]} drawing The strokes, in painting order.
  * @returns {{data: unknown[], images: [id: string, hash: string][]}} The strokes to publish in any order, and the images to copy.
  */
-export function planCopy(strokes) {
+export function planCopy(drawing) {
+  const strokes = drawing.map(completed);
   const { elements, files, backgrounds, gone, returned } = readStrokes(strokes);
   const skipped = new Set([...returned, ...backgrounds.slice(0, -1)]);
   const shownFiles = new Set();

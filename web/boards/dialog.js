@@ -1,6 +1,7 @@
-// The questions and menus of the start page. All are modal dialogs, which keep the focus, close with Escape and give the focus back.
+// The questions and menus of the pages. All are modal dialogs, which keep the focus, close with Escape and give the focus back.
 import { element, isRepeated } from '../common/dom.js';
-import { direction } from '../common/texts.js';
+import { KEYBOARD_EVENTS } from '../common/keys.js';
+import { direction, language } from '../common/texts.js';
 import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 
 const MARGIN_PX = 8;
@@ -9,7 +10,8 @@ const MARGIN_PX = 8;
  * @typedef {import('../common/texts.js').Texts} Texts
  *
  * @typedef {object} Question
- * @property {string} action The heading, and the text of the button that confirms.
+ * @property {string} action The text of the button that confirms.
+ * @property {string} [heading] By default the same.
  * @property {string} [subject] Follows the heading.
  * @property {string} [text]
  * @property {string[]} warnings
@@ -20,6 +22,8 @@ const MARGIN_PX = 8;
 
 /** @param {HTMLDialogElement} dialog @returns {Promise<boolean>} Whether the person has confirmed. */
 function show(dialog) {
+  Object.assign(dialog, { lang: language, dir: direction });
+  for (const type of KEYBOARD_EVENTS) dialog.addEventListener(type, (event) => event.stopPropagation());
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {
@@ -36,7 +40,7 @@ export function closeDialogs() {
 }
 
 /** @param {Texts} texts @param {Question} question @param {HTMLElement} [field] */
-function ask(texts, { action, subject, text, warnings, tone }, field) {
+function ask(texts, { action, heading = action, subject, text, warnings, tone }, field) {
   // Enter in the field presses the first button that submits.
   const cancel = { type: /** @type {const} */ ('button'), className: 'control', autofocus: !field };
   const onclick = (/** @type {MouseEvent} */ event) => void (isRepeated(event) && event.preventDefault());
@@ -53,8 +57,8 @@ function ask(texts, { action, subject, text, warnings, tone }, field) {
   );
   const dialog = element(
     'dialog',
-    { className: 'panel', ariaLabel: action },
-    element('h2', {}, action, ...(subject ? [': ', element('bdi', {}, subject)] : [])),
+    { className: 'panel', ariaLabel: heading },
+    element('h2', {}, heading, ...(subject ? [': ', element('bdi', {}, subject)] : [])),
     ...(text ? [element('p', {}, text)] : []),
     ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
     element('form', { onsubmit }, field ?? '', buttons),
@@ -62,8 +66,13 @@ function ask(texts, { action, subject, text, warnings, tone }, field) {
   return show(dialog);
 }
 
-/** @param {Texts} texts @param {Question} question @returns {Promise<boolean>} Whether the person has confirmed. */
-export const confirmAction = (texts, question) => ask(texts, question);
+/**
+ * @param {Texts} texts
+ * @param {Question} question
+ * @param {HTMLElement} [field] Stands above the buttons.
+ * @returns {Promise<boolean>} Whether the person has confirmed.
+ */
+export const confirmAction = (texts, question, field) => ask(texts, question, field);
 
 /**
  * @param {Texts} texts
@@ -104,6 +113,26 @@ export async function withProgress(texts, action, work) {
   } finally {
     dialog.close();
     await closed;
+  }
+}
+
+/**
+ * Does some work, and offers to try again after each failure. Work that the person has cancelled is no failure.
+ *
+ * @template T
+ * @param {Texts} texts
+ * @param {string} heading
+ * @param {() => Promise<T>} work
+ * @returns {Promise<T | undefined>} Undefined if the person has given up.
+ */
+export async function withRetries(texts, heading, work) {
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      const question = { action: texts.tryAgain, heading, text: texts.actionFailed, warnings: [error.message] };
+      if (error.name === 'AbortError' || !(await ask(texts, { ...question, tone: 'primary' }))) return undefined;
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 import { NumberRanges, splitRemoves } from '../client/number_ranges.js';
 import { belongsTo } from '../common/address.js';
 import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
+import { Timeline } from '../history/timeline.js';
 import { idOf, placesOfDrawing } from './entries.js';
 import { isPlace } from './links.js';
 
@@ -113,11 +114,29 @@ function removesOf(strokes) {
 }
 
 /**
+ * Removes all that the list and its history say about deleted drawings, except the tombstones: earlier strokes have their titles.
+ *
+ * @param {Stroke[]} history With removed strokes.
+ * @param {Listed[]} tombstones
+ * @param {string} prefix
+ */
+function permanentRemovals(history, tombstones, prefix) {
+  const deleted = new Set(tombstones.map(idOf));
+  const timeline = new Timeline();
+  timeline.add(history);
+  const isMeant = (/** @type {Stroke} */ { data }) => {
+    const listed = listedOf(data, prefix);
+    return listed !== undefined && !listed.deletedAt && deleted.has(idOf(placesOfDrawing(listed)[0]));
+  };
+  return splitRemoves(timeline.removesForGood(isMeant));
+}
+
+/**
  * Brings a device's entries and the list up to date with each other. It may be interrupted anywhere, and run on several devices at once.
  *
  * @param {string} prefix
  * @param {object} nodes
- * @param {() => Promise<Stroke[]>} nodes.read
+ * @param {(withRemoved?: boolean) => Promise<Stroke[]>} nodes.read
  * @param {(stroke: {data?: Listed, removes?: Stroke['removes']}) => Promise<unknown>} nodes.publish
  * @param {(place: Place) => Promise<boolean>} nodes.isDeleted
  * @param {object} device
@@ -152,7 +171,18 @@ export async function synchronize(prefix, nodes, device) {
   });
 
   const expired = new Set(tombstones.sort((a, b) => b.merged.deletedAt - a.merged.deletedAt).slice(TOMBSTONES_MAX));
-  for (const group of groups) {
+  // A new tombstone is stored first, so that no device finds the drawing unlisted. It replaces no stroke, so that the next run repeats
+  // the permanent removal if this one is interrupted.
+  const fresh = tombstones.filter(({ stored }) => stored.some(({ data }) => !data.deletedAt));
+  for (const group of fresh) {
+    const isStored = group.stored.some(({ data }) => data.deletedAt);
+    if (!isStored && !expired.has(group)) await nodes.publish({ data: group.merged });
+  }
+  if (fresh.length > 0) {
+    const deleted = fresh.map(({ merged }) => merged);
+    for (const removes of permanentRemovals(await nodes.read(true), deleted, prefix)) await nodes.publish({ removes });
+  }
+  for (const group of groups.filter((one) => !fresh.includes(one))) {
     const { merged, stored } = group;
     if (expired.has(group) || (stored.length === 1 && !isNews(merged, stored[0].data))) continue;
     await nodes.publish({ data: merged, removes: removesOf(stored) });

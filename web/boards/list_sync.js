@@ -18,13 +18,14 @@ const FAR_FUTURE = 9e15;
  * @param {string} path Of a channel.
  * @param {string | undefined} token
  * @param {number} pagesMax
+ * @param {boolean} [withRemoved]
  * @returns {Promise<{strokes: import('../client/drawing.js').Stroke[], more: boolean}>}
  */
-export async function readHistory(path, token, pagesMax) {
+export async function readHistory(path, token, pagesMax, withRemoved = false) {
   const strokes = [];
   let page = { strokes: [], cursor: {}, more: true };
   for (let pages = 0; page.more && pages < pagesMax; ++pages) {
-    const query = new URLSearchParams({ cursor: JSON.stringify(page.cursor) });
+    const query = new URLSearchParams({ cursor: JSON.stringify(page.cursor), ...(withRemoved && { removed: '1' }) });
     page = await (await callNodes('GET', `${path}/strokes?${query}`, { token, patienceMs: 0 })).json();
     strokes.push(...page.strokes);
   }
@@ -34,9 +35,9 @@ export async function readHistory(path, token, pagesMax) {
 /** @param {string} prefix */
 const listPath = (prefix) => `channels/boards:${prefix.slice(0, -1)}`;
 
-/** @param {string} prefix Of the list's owner. @param {string} token */
-export async function readList(prefix, token) {
-  const { strokes, more } = await readHistory(listPath(prefix), token, LIST_PAGES_MAX);
+/** @param {string} prefix Of the list's owner. @param {string} token @param {boolean} [withRemoved] */
+export async function readList(prefix, token, withRemoved) {
+  const { strokes, more } = await readHistory(listPath(prefix), token, LIST_PAGES_MAX, withRemoved);
   if (more) throw new InkmeshError('too_large', `the list has more than ${LIST_PAGES_MAX} pages`);
   return strokes;
 }
@@ -65,7 +66,7 @@ async function syncNow(user, wasRefused = false) {
   if (currentUser() !== user) return [];
   /** @type {Parameters<typeof synchronize>[1]} */
   const nodes = {
-    read: () => readList(user, token),
+    read: (withRemoved) => readList(user, token, withRemoved),
     isDeleted: (place) => isRefused(place, token, 'deleted'),
     publish(stroke) {
       const body = JSON.stringify({ client: randomClient(), op: 1, ...stroke });

@@ -1,5 +1,6 @@
 // The start page at `/boards`: a person's boards, what this browser has opened, and for administrators all that the cluster has.
 import { belongsTo } from '../common/address.js';
+import { atMost } from '../common/at_most.js';
 import { learnOtherNodes } from '../common/calls.js';
 import { element, setText } from '../common/dom.js';
 import { isComposing } from '../common/keys.js';
@@ -36,8 +37,6 @@ const clusterAnswer = rights.askCluster();
 void learnOtherNodes();
 
 const $ = (/** @type {string} */ id) => document.getElementById(id);
-/** @param {number} ms @param {Promise<unknown>} promise */
-const atMost = (ms, promise) => Promise.race([promise, new Promise((resolve) => setTimeout(resolve, ms))]);
 const texts = await loadTexts();
 const search = /** @type {HTMLInputElement} */ ($('search'));
 Object.assign(document.documentElement, { lang: language, dir: direction });

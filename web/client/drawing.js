@@ -43,6 +43,9 @@ const opKey = ({ client, op }) => `${client} ${op}`;
 /** The end of a name in `removes` that removes nothing: strokes with the same such name are versions of one shape. */
 export const VERSION = '~replaced';
 
+/** How far the time of an unproven name in `removes` can lie after that of its removal. */
+const UNPROVEN_LEAD_US = 120e6;
+
 /** @returns {string} A name for a shape whose first version has it in its `removes`, too. */
 export const newShape = () => randomClient() + VERSION;
 
@@ -210,9 +213,13 @@ export class Drawing {
 function namedBy(strokes) {
   const named = {};
   for (const stroke of strokes) {
-    const { origin, seq, first = seq, removes } = stroke;
+    const { origin, seq, first = seq, ts, removes } = stroke;
     const last = 'data' in stroke ? seq - 1 : seq;
     addNumbers(named, removes);
+    // A node of 0.5.0 accepts any name. A gap has no time, and a copy of a drawing has no origin.
+    for (const name in origin && removes) {
+      if (name.endsWith('~unproven') && !(parseInt(name.slice(9)) <= ts + UNPROVEN_LEAD_US)) delete named[name];
+    }
     if (first <= last) addNumbers(named, { [origin]: [[first, last]] });
   }
   return named;

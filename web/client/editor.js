@@ -44,6 +44,7 @@ const STEPS_MAX = 200;
  * @extends {Emitter<EditorEvents<T>>}
  *
  * One drawing, and this client's changes to it. Each change is visible here at once, also offline, and can be undone.
+ * The client's other Editors of the channel show the change at once, too, but each undoes only its own.
  *
  * Events:
  *   - `changed`(same): `strokes` changed after the first `same` ones, or `waiting` did.
@@ -64,6 +65,10 @@ export class Editor extends Emitter {
   #redo = [];
   /** So many strokes at the beginning are unchanged since the last `changed`. Infinity if nothing has changed. */
   #same = Infinity;
+  /** The ops of strokes that other Editors of this client have published. @type {Set<number>} */
+  #ofOthers = new Set();
+  /** The functions that remove its listeners from the client. */
+  #ends;
 
   /**
    * @param {import('./inkmesh_client.js').InkmeshClient} client Its `ready` must have resolved.
@@ -75,18 +80,25 @@ export class Editor extends Emitter {
    * @param {(stroke: object) => unknown} [options.restore] Returns the data with which an erased stroke is drawn again.
    * @param {DrawingCopy} [options.copy] The drawing as it was before. Only what is new is requested.
    */
-  constructor(client, channel, { presence, prepare = () => {}, restore = ({ data }) => data, copy } = {}) {
+  constructor(client, channel, options = {}) {
     super();
+    const { presence, prepare = () => {}, restore = ({ data }) => data, copy } = options;
     this.channel = channel;
     this.client = client;
     this.#prepare = prepare;
     this.#restore = restore;
     this.subscription = client.subscribe(channel, { presence, cursor: copy?.cursor });
+    /** @type {any} */ (options)._listenFirst?.(this.subscription); // for open()
     this.subscription.on('strokes', (strokes) => this.#arrived(strokes));
     this.subscription.on('reset', () => this.#reset());
     this.subscription.on('deleted', () => this.#deleted());
-    client.on('ack', (publish, ack) => publish.channel === channel && this.#acked(publish, ack));
-    client.on('refused', (publish, error) => publish.channel === channel && this.#refused(publish, error));
+    const edited = (editor, change) => editor !== this && editor.channel === channel && change(this);
+    this.subscription.on('closed', client.on('_edited', edited));
+    this.#ends = [
+      client.on('ack', (publish, ack) => publish.channel === channel && this.#acked(publish, ack)),
+      client.on('refused', (publish, error) => publish.channel === channel && this.#refused(publish, error)),
+      client.on('_cancelled', (op) => this.#waiting.has(op) && this.#cancelled(op)),
+    ];
     for (const { op, data, removes, cancelled } of this.#unacknowledged) {
       if (!cancelled && data !== undefined) this.#keepWaiting({ op, data, removes });
     }
@@ -186,6 +198,12 @@ export class Editor extends Emitter {
       step.draw = step.draw.filter(({ data }) => data === undefined || !isMeant(data));
   }
 
+  /** Stops following the drawing. The client stays connected, and still sends this Editor's changes. */
+  close() {
+    for (const end of this.#ends) end();
+    this.subscription.close();
+  }
+
   // ---- steps ----------------------------------------------------------------------------------------------------------
 
   #move(from, to) {
@@ -194,14 +212,17 @@ export class Editor extends Emitter {
     while (step && !step.draw.length && !step.erase.length);
     if (step) to.push(this.#do(step));
     this.emit('steps');
-    this.#report();
+    this.#inAll((editor) => editor.#report());
     return Boolean(step);
   }
 
   /** What is left to do of a step: others may have changed its shapes, erased them or brought them back. */
   #rest(step) {
     if (!step) return undefined;
-    const erase = step.erase.filter((stroke) => this.#isOwn(this.#drawing.latest(this.#shapeOf(stroke))));
+    const erase = step.erase.filter((stroke) => {
+      const latest = this.#drawing.latest(this.#shapeOf(stroke));
+      return this.#isOwn(latest) && !this.#ofOthers.has(latest.op);
+    });
     const free = new Set(erase.map((stroke) => this.#shapeOf(stroke)));
     for (const { shape } of step.draw) if (!this.#drawing.latest(shape)) free.add(shape);
     return { draw: step.draw.filter(({ data, shape }) => free.delete(shape) && data !== undefined), erase };
@@ -214,7 +235,7 @@ export class Editor extends Emitter {
     if (this.#undo.length > STEPS_MAX) this.#undo.shift();
     this.#redo = [];
     this.emit('steps');
-    this.#report();
+    this.#inAll((editor) => editor.#report());
   }
 
   /**
@@ -241,10 +262,10 @@ export class Editor extends Emitter {
       this.#publish({ data, removes: shape && { ...splitRemoves(replaced.get(shape))[0], [shape]: [[1, 1]] } }),
     );
     for (const stroke of undo.erase) undo.draw.push({ shape: this.#shapeOf(stroke) });
-    this.#addToDrawing(undo.erase.map((stroke) => ({ removes: stroke.removes })));
+    this.#inAll((editor) => editor.#addToDrawing(undo.erase.map((stroke) => ({ removes: stroke.removes }))));
     for (const stroke of old) {
       if (!this.#isOwn(stroke)) continue;
-      this.#endWaiting(stroke.op);
+      this.#inAll((editor) => editor.#endWaiting(stroke.op));
       // Also if its number is known: after a reload, the copy of the drawing has the number of a removed stroke, but not its op.
       if (!stroke.ack) this.client.cancel(stroke.op);
     }
@@ -255,20 +276,29 @@ export class Editor extends Emitter {
   #remove(removes) {
     const removals = splitRemoves(removes).map((part) => ({ removes: part }));
     for (const removal of removals) this.client.publish(this.channel, undefined, removal);
-    this.#addToDrawing(removals);
+    if (removals.length) this.#inAll((editor) => editor.#addToDrawing(removals));
   }
 
-  /** @param {{data: unknown, removes?: object}} stroke Gets an op, also if it had one. @returns {OwnStroke} */
-  #publish(stroke) {
-    const { op } = this.client.publish(this.channel, stroke.data, stroke);
-    return this.#keepWaiting(Object.assign(stroke, { op }));
+  /** @param {{data: unknown, removes?: object}} change @returns {OwnStroke} */
+  #publish(change) {
+    const { op } = this.client.publish(this.channel, change.data, change);
+    this.#inAll((editor) => {
+      if (editor !== this) editor.#ofOthers.add(op);
+      editor.#keepWaiting({ ...change, op });
+    });
+    return this.#waiting.get(op);
+  }
+
+  /** Runs a function for this Editor, and then for the client's other Editors of the channel. @param {(editor: Editor) => void} change */
+  #inAll(change) {
+    change(this);
+    this.client.emit('_edited', this, change);
   }
 
   #keepWaiting(stroke) {
     this.#prepare(stroke);
     this.#waiting.set(stroke.op, stroke);
     this.#changed(this.#drawing.setNext(this.#shapeOf(stroke), stroke));
-    return stroke;
   }
 
   /** The stroke with this op does not wait any more. */
@@ -317,6 +347,7 @@ export class Editor extends Emitter {
     // Own strokes that were erased before their number was known.
     const undone = drawn.filter((stroke) => this.#isOwn(stroke) && this.client._outbox.isCancelled(stroke.op));
     this.#remove(addStrokes({}, undone));
+    if (undone.length) this.#inAll((editor) => editor.#report());
     this.#report();
     this.emit('arrived', drawn);
   }
@@ -331,18 +362,27 @@ export class Editor extends Emitter {
     this.#report();
   }
 
-  /** @param {import('./outbox.js').Entry} publish */
-  #refused({ op, data, removes, cancelled }, error) {
+  /** @param {import('./outbox.js').Entry & {_newOp?: number}} publish */
+  #refused(publish, error) {
+    const { op, data, removes, cancelled } = publish;
     const stroke = this.#waiting.get(op);
     this.#endWaiting(op);
     if (error.code === 'op_reused') {
-      // The op stands for another stroke, so this one was not stored: publish it with a new op.
-      if (data === undefined) this.client.publish(this.channel, data, { removes });
-      else if (!cancelled) this.#publish(stroke ?? { data, removes });
+      // The op stands for another stroke, so this one was not stored. The first Editor that hears of it publishes it with a new op.
+      if (data === undefined || !cancelled) publish._newOp ??= this.client.publish(this.channel, data, { removes }).op;
+      if (this.#ofOthers.delete(op)) this.#ofOthers.add(publish._newOp);
+      if (data !== undefined && !cancelled)
+        this.#keepWaiting(Object.assign(stroke ?? { data, removes }, { op: publish._newOp }));
     } else {
       if (removes && error.code !== 'deleted') this.subscription.restart(); // brings back what was erased only here
       this.emit('refused', error);
     }
+    this.#report();
+  }
+
+  /** The application has withdrawn a publish. No ack follows if it was never sent. */
+  #cancelled(op) {
+    this.#endWaiting(op);
     this.#report();
   }
 

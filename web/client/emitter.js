@@ -48,8 +48,12 @@ export class Emitter {
   on(name, listener) {
     const listeners = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, listeners.add(listener));
+    this._listened(name);
     return () => listeners.delete(listener);
   }
+
+  /** @internal For subclasses: a listener was added. @param {string} _name */
+  _listened(_name) {}
 
   /**
    * @param {string} name

@@ -3,11 +3,16 @@ export class InkmeshError extends Error {
   /**
    * @param {string} code
    * @param {string} message
+   * @param {{trouble?: string, limit?: number}} [cause]
    */
-  constructor(code, message) {
+  constructor(code, message, cause) {
     super(`${code}: ${message}`);
     this.name = 'InkmeshError';
     this.code = code;
+    /** With `unavailable`: the temporary error of the last node that answered, such as `storage_full`. */
+    this.trouble = cause?.trouble;
+    /** The drawing's size limit in bytes, if that was reached. */
+    this.limit = cause?.limit;
   }
 }
 
@@ -42,7 +47,7 @@ export const checkChannel = (channel) => checkName(channel, 128, 'bad_channel');
  */
 export function checkSize(name, value, most) {
   const json = JSON.stringify(value);
-  const bytes = new TextEncoder().encode(json).length;
+  const bytes = encodeURI(json).replace(/%../g, '%').length; // jsdom has no TextEncoder
   if (bytes > most) throw new InkmeshError('too_large', `${name} has ${bytes} bytes of ${most}`);
   return json;
 }

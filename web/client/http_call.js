@@ -100,9 +100,9 @@ function errorOf(json, token) {
   return /without a token/.test(json.message) ? { ...json, code: 'forbidden' } : json;
 }
 
-/** The text of an answer as it arrives, or at once if this fetch() has no streams. @param {Response} answer */
+/** The text of an answer as it arrives, or at once without streams or TextDecoder. @param {Response} answer */
 async function* partsOf(answer) {
-  const reader = answer.body?.getReader?.();
+  const reader = globalThis.TextDecoder && answer.body?.getReader?.();
   if (!reader) return yield await answer.text();
   const decoder = new TextDecoder();
   for (let part; !(part = await reader.read()).done; ) yield decoder.decode(part.value, { stream: true });

@@ -7,7 +7,7 @@ const STREAM = 0;
 const SHORT_POLL = 2;
 
 const HELD_MS = 2_500; // a stream that is silent so long at its start, or within an event, is being held back
-const SILENCE_MS = 12_000; // nodes send something every 8 s
+const SILENCE_MS = 12_000; // nodes send something every 4 s, and those of 0.5.0 every 8 s
 const WORSE_WAY_MS = 10 * 60_000; // then a stream is tried again
 const POLL_MS = 1_000; // between requests that bring nothing
 const NEXT_MS = 50; // between all others

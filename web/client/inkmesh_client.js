@@ -1,3 +1,4 @@
+import { Channel } from './channel.js';
 import { Alarm, systemClock } from './clock.js';
 import { Connection } from './connection.js';
 import { Emitter } from './emitter.js';
@@ -16,6 +17,7 @@ const OFFLINE_MS = 2_000; // ... and tells it after this. A shorter time without
 const LEARN_MS = 300_000; // how long the list of nodes is used
 const LEARN_AGAIN_MS = 5_000; // ... if no node has answered
 const NO_ANSWER = 'no answer: check address, proxies, `origins`, connect-src';
+const TOO_OLD = new Error('page() needs nodes of release 1.0');
 const HTTP_MS = 30_000; // time limit for an answer, and for each next part of it
 
 /**
@@ -56,8 +58,8 @@ export class InkmeshClient extends Emitter {
   #watch;
   #learnAt;
   #isOffline = false;
-  /** @type {Map<string, Subscription>} */
-  #subscriptions = new Map();
+  /** @type {Map<string, Channel>} */
+  #channels = new Map();
   #reason; // why there is no connection
   #offline;
   #look;
@@ -147,13 +149,14 @@ export class InkmeshClient extends Emitter {
    * they would be lost if the page ended now. `trouble`: the error code for which a node delayed a
    * publish; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
    * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
+   * `full`: the channels whose additions wait for room. `limit` is the drawing's size limit in bytes. Without it, the node's store is full.
    *
    * @returns {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number,
-   *     unkept: number, trouble?: string, reason?: string, transport: 'websocket' | 'http'}}
+   *     unkept: number, trouble?: string, full: {channel: string, limit?: number}[], reason?: string, transport: 'websocket' | 'http'}}
    */
   get state() {
     const { phase, welcome, url, failures, reason } = this._connection;
-    const { size, unkept, trouble } = this._outbox;
+    const { size, unkept, trouble, full } = this._outbox;
     return {
       phase,
       node: welcome?.node,
@@ -162,6 +165,7 @@ export class InkmeshClient extends Emitter {
       waiting: size + (this._leftovers?.state.waiting ?? 0),
       unkept,
       trouble,
+      full: full.concat(this._leftovers?.state.full ?? []),
       reason: phase === 'refused' ? reason : this.#reason,
       transport: this._fallback.isOn ? 'http' : 'websocket',
     };
@@ -178,8 +182,8 @@ export class InkmeshClient extends Emitter {
   }
 
   /**
-   * Opens a channel. Returns the existing subscription if the channel is open already; then only `presence` counts. Without `cursor`, `since`,
-   * `last` and `live`, all strokes arrive.
+   * Opens a channel. Each call returns a new subscription with its own start, which its close() ends. Without `cursor`, `since`, `last` and
+   * `live`, all strokes arrive.
    *
    * @param {string} channel
    * @param {object} [options]
@@ -187,26 +191,25 @@ export class InkmeshClient extends Emitter {
    * @param {number} [options.since] Only strokes from this timestamp on, in microseconds since 1970.
    * @param {number} [options.last] Start at the newest strokes: this many, from 0 to 10,000. More may arrive, and a node of 0.4.0 sends all.
    * @param {boolean} [options.live] Only new strokes.
-   * @param {boolean} [options.presence] Emit `presence` events.
+   * @param {boolean} [options.presence] Emit `presence` events, in all subscriptions of the channel.
    * @returns {Subscription}
    * @throws {InkmeshError} `bad_channel`
    */
   subscribe(channel, options = {}) {
     checkChannel(channel);
-    let subscription = this.#subscriptions.get(channel);
-    if (!subscription) {
-      subscription = new Subscription(channel, options, this);
-      this.#subscriptions.set(channel, subscription);
-      subscription.ask();
-    }
-    if (options.presence) subscription.watchPresence();
-    return subscription;
+    if (!this.#channels.has(channel)) this.#channels.set(channel, new Channel(channel, this));
+    return new Subscription(channel, options, this.#channels.get(channel));
   }
 
-  /** @param {string} channel */
+  /**
+   * Closes all subscriptions of a channel, also those of Editors. To close only one, call its close().
+   *
+   * @param {string} channel
+   */
   unsubscribe(channel) {
-    this.#subscriptions.get(channel)?.close();
-    this.#subscriptions.delete(channel);
+    const shared = this.#channels.get(channel);
+    this.#channels.delete(channel); // listeners may open it again
+    shared?._close();
   }
 
   /**
@@ -238,7 +241,9 @@ export class InkmeshClient extends Emitter {
    * @returns {boolean} False if the publish is not waiting any more. Then remove its stroke by its number.
    */
   cancel(op) {
-    return this._outbox.cancel(op);
+    const wasWaiting = this._outbox.cancel(op);
+    if (wasWaiting) this.emit('_cancelled', op);
+    return wasWaiting;
   }
 
   /**
@@ -347,6 +352,7 @@ export class InkmeshClient extends Emitter {
    */
   async *history(channel, after = {}) {
     const { removed, last, cursor: given, ...origins } = after; // no origin has these names
+    if (last && /** @type {any} */ (origins).before) throw new InkmeshError('bad_message', 'before needs page()');
     let cursor = given ?? (last === undefined && (removed ? {} : origins));
     for (;;) {
       const start = cursor ? { cursor: JSON.stringify(cursor) } : { last: `${last}` };
@@ -356,6 +362,29 @@ export class InkmeshClient extends Emitter {
       if (!page.more) return { complete: page.complete };
       ({ cursor } = page);
     }
+  }
+
+  /**
+   * Reads a channel backwards, as a chat does: its newest strokes, or with `before` those before an earlier result.
+   *
+   * @param {string} channel
+   * @param {{last: number, before?: string | null}} options `last`: the number of strokes, from 0 to 10,000.
+   * @returns {Promise<{strokes: import('./drawing.js').DrawnStroke[], before: string | null, complete: boolean,
+   *     cursor?: Record<string, number>}>} The visible strokes in painting order. `before` is null if there are no earlier ones.
+   *     Only the newest page has a `cursor`, for subscribe().
+   */
+  async page(channel, { last, before }) {
+    const query = new URLSearchParams({ last: `${last}`, ...(before ? { before } : { plain: '1' }) });
+    const page = await this.#http(`${pathOf(channel)}/strokes?${query}`, async (answer) => {
+      const read = await json(answer);
+      if (read.before === undefined) throw TOO_OLD; // it has the newest strokes
+      return read;
+    });
+    last -= page.strokes.length;
+    if (!(page.before && last > 0)) return page;
+    const earlier = await this.page(channel, { last, before: page.before }); // nodes may send short pages
+    const strokes = [...earlier.strokes, ...page.strokes];
+    return { ...page, strokes, before: earlier.before, complete: page.complete && earlier.complete };
   }
 
   /**
@@ -370,7 +399,8 @@ export class InkmeshClient extends Emitter {
   async #http(path, read, bytes = 0, options) {
     const fetch = this._fetch;
     const token = await this._token.get();
-    let reason = NO_ANSWER;
+    let reason = fetch ? NO_ANSWER : `${NO_ANSWER}, fetch`; // jsdom has none
+    let cause;
     for (const { url } of this._nodes.ranked) {
       const limit = new AbortController();
       const silence = new Alarm(this._clock, () => limit.abort());
@@ -387,7 +417,7 @@ export class InkmeshClient extends Emitter {
           this._connection.busy();
         };
         // Not everywhere. If it fails, read() does, too.
-        if (answer.body?.pipeTo)
+        if (globalThis.WritableStream && answer.body?.pipeTo)
           answer
             .clone()
             .body.pipeTo(new WritableStream({ write }))
@@ -396,18 +426,20 @@ export class InkmeshClient extends Emitter {
         if (answer.ok) return await read(answer);
         // A load balancer answers without JSON. Only its limit for files is lasting.
         const foreign = () => ({ code: answer.status === 413 && 'too_large', message: answer.status });
-        const { code, reasons, message = reasons } = await answer.json().catch(foreign);
+        const { code, limit: size, reasons, message = reasons } = await answer.json().catch(foreign);
         reason = message;
         // Thrown here, it would be caught, and the next node asked.
         if (code && !isTemporary(code)) return Promise.reject(new InkmeshError(code, message));
-      } catch {
-        // The next node may answer.
+        if (code) cause = { trouble: code, limit: size };
+        if (size) break; // the other nodes have the same limit
+      } catch (error) {
+        if (error === TOO_OLD) reason = error.message; // the next node may answer
       } finally {
         silence.clear();
         this.#uploads -= bytes;
       }
     }
-    throw new InkmeshError('unavailable', reason);
+    throw new InkmeshError('unavailable', reason, cause);
   }
 
   async #learnNodes() {
@@ -425,7 +457,7 @@ export class InkmeshClient extends Emitter {
   // ---- the connection -------------------------------------------------------------------------------------------------
 
   get #all() {
-    return [...this.#subscriptions.values()];
+    return [...this.#channels.values()];
   }
 
   /** @internal Another part of `state` than the phase changed. */
@@ -458,7 +490,7 @@ export class InkmeshClient extends Emitter {
       this._token.stop();
       this._outbox.disconnected(phase === 'stopped');
     }
-    for (const subscription of this.#all) subscription.connectionChanged(isConnected);
+    for (const channel of this.#all) channel._connectionChanged(isConnected);
     if (phase !== 'stopped') this.#learnNodes();
     if (!isTrying) this.#setOffline(false);
     else if (!this.#isOffline) this.#offline.setAtMost(DOUBT_MS);
@@ -487,7 +519,7 @@ export class InkmeshClient extends Emitter {
 
   /** @internal A new token may allow more than the last one. */
   _askRefused() {
-    for (const subscription of this.#all) if (subscription.state === 'refused') subscription.ask();
+    for (const channel of this.#all) channel._askRefused();
   }
 
   /**
@@ -510,7 +542,7 @@ export class InkmeshClient extends Emitter {
     this.#answered.delete(id);
     if (answered) answered(message);
     else if (type === 'error' && !channel) this.emit(type, message);
-    else if (!id) this.#subscriptions.get(channel)?.receive(message);
+    else if (!id) this.#channels.get(channel)?._receive(message);
     if (type === 'deleted') this._outbox.channelDeleted(channel, new InkmeshError(type, `${channel} was deleted`));
   }
 }

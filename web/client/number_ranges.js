@@ -7,26 +7,35 @@
 
 export const REMOVES_BYTES_MAX = 48 * 1024; // of one publish, as JSON
 const PART_RANGES = 450; // so many fit into one publish, even if each has another origin of 64 characters
+const UNPROVEN = /^(\w{8})-(\d+)[eo]?~unproven$/; // lists the strokes of an epoch, but only those up to a time
 
 /** A set of stroke numbers. Lookups take logarithmic time, whatever the number of ranges. */
 export class NumberRanges {
   /** @type {Removes} Sorted, and neither overlapping nor adjacent. */
   all = {};
+  /** @type {Map<string, Map<string, number>>} By epoch: its unproven names, and their times. */
+  #unproven = new Map();
 
   /** @param {Removes} [removes] */
   constructor(removes = {}) {
     this.add(removes);
   }
 
-  /** @param {{origin: string, seq: number}} stroke */
-  has({ origin, seq }) {
+  /** @param {{origin: string, seq: number, ts?: number}} stroke */
+  has({ origin, seq, ts }) {
+    for (const [name, latest] of this.#unproven.get(origin?.slice(-8)) ?? [])
+      if (ts <= latest && this.has({ origin: name, seq })) return true;
     const ranges = this.all[origin] ?? [];
     return ranges[countWhile(ranges, ([, last]) => last < seq)]?.[0] <= seq;
   }
 
   /** @param {Removes} removes Ranges in any order. */
   add(removes) {
-    for (const origin in removes) this.all[origin] = joined([...(this.all[origin] ?? []), ...removes[origin]]);
+    for (const origin in removes) {
+      this.all[origin] = joined([...(this.all[origin] ?? []), ...removes[origin]]);
+      const [, epoch, latest] = UNPROVEN.exec(origin) ?? [];
+      if (epoch) this.#unproven.set(epoch, (this.#unproven.get(epoch) ?? new Map()).set(origin, +latest));
+    }
   }
 }
 

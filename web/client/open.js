@@ -35,7 +35,7 @@ const COPY_LENGTH_MAX = 10_000_000; // characters. Larger drawings have no copy
  * @template [T=any] The type of the strokes' `data`.
  * @param {string} channel
  * @param {OpenOptions} [options]
- * @returns {Promise<Editor<T>>} Its `client` is the InkmeshClient, for further channels and for close().
+ * @returns {Promise<Editor<T>>} Its `client` is a new InkmeshClient, for further channels. Close that to end the connection.
  */
 export async function open(channel, { user, layer, ...options } = {}) {
   const { storage: kept, client, release } = await openIdentity(user);
@@ -56,9 +56,9 @@ export async function open(channel, { user, layer, ...options } = {}) {
   const mayKeepCopy = storage && isOwn();
   const copy = mayKeepCopy && (await storage.copy(channel).catch(() => {}));
   await inkmesh.ready;
-  // Before the editor: what it emits may make the application close the client.
-  if (mayKeepCopy) keepCopy(inkmesh.subscribe(channel, copy), inkmesh, storage, isOwn, copy);
-  const editor = new Editor(inkmesh, channel, { ...options, copy });
+  // The copy listens before the editor: what that emits may make the application close the client.
+  const _listenFirst = (subscription) => mayKeepCopy && keepCopy(subscription, inkmesh, storage, isOwn, copy);
+  const editor = new Editor(inkmesh, channel, { ...options, copy, _listenFirst });
   inkmesh.on('state', ({ phase }) => phase === 'stopped' && release?.());
   setTimeout(() => editor.emit('changed', 0)); // for listeners that the application adds now: there may be strokes already
   if (kept) {
@@ -100,6 +100,6 @@ function keepCopy(subscription, client, storage, isOwn, copy) {
   const renew = () => {
     if (renewal.dueAt < Infinity) save();
   };
-  client.on('hidden', renew); // browsers often drop what a page writes at its end ...
+  subscription.on('closed', client.on('hidden', renew)); // browsers often drop what a page writes at its end ...
   subscription.on('state', renew); // ... and a page that is reloaded without a connection has nothing but the copy
 }

@@ -41,10 +41,16 @@ export class Outbox {
   /**
    * `sent`: how often.
    *
-   * @type {Map<number, Entry & {bytes: number, sent: number, dueAt: number, resolve: Function, refuse: Function}>}
+   * @type {Map<number, Entry & {bytes: number, sent: number, dueAt: number, limit?: number, resolve: Function, refuse: Function}>}
    */
   #entries = new Map();
   #forgetting;
+  /**
+   * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
+   *
+   * @type {Map<string, Entry & {limit?: number}>}
+   */
+  #full = new Map();
   #leaving;
   #unauthorized; // the error, while nodes refuse the client's token
   #leaveAfterMs = LEAVE_AFTER_MS;
@@ -88,6 +94,11 @@ export class Outbox {
   /** The publishes without an acknowledgement, in the order in which they are sent. @returns {Entry[]} */
   get waiting() {
     return [...this.#entries.values()];
+  }
+
+  /** The channels whose additions wait for room. @returns {{channel: string, limit?: number}[]} */
+  get full() {
+    return [...this.#full.values()].map(({ channel, limit }) => ({ channel, limit }));
   }
 
   /** Loads the publishes that an earlier page with this client name left. */
@@ -140,6 +151,7 @@ export class Outbox {
     if (!entry.sent) {
       this.#remove(entry);
       entry.resolve({ channel: entry.channel, op, removed: true });
+      if (entry.limit) this.pump(); // other additions may have waited for it
     }
     return true;
   }
@@ -184,24 +196,19 @@ export class Outbox {
     if (now < this.#pausedUntil) return this.#alarm.set(this.#pausedUntil - now);
     let next = Infinity;
     let outstanding = 0;
-    for (const entry of this.#inkmesh._fallback.isOn ? this.#overHttp : this.#entries.values()) {
-      if (++outstanding > OUTSTANDING_MAX || this.transitMs > TRANSIT_MS_MAX) break;
-      this.transitMs += entry.bytes / SLOWEST;
+    // HTTP requests overtake each other, so only one is on its way. The others stay unsent, and cancel() drops them at no cost.
+    const most = this.#inkmesh._fallback.isOn ? 1 : OUTSTANDING_MAX;
+    for (const entry of this.#entries.values()) {
+      const refused = this.#full.get(entry.channel);
+      if (refused !== entry) {
+        if (refused && entry.data !== undefined) continue;
+        if (++outstanding > most || this.transitMs > TRANSIT_MS_MAX) break;
+        this.transitMs += entry.bytes / SLOWEST;
+      }
       if (entry.dueAt <= now && !this.#send(entry, now)) return;
       next = Math.min(next, entry.dueAt);
     }
     if (next < Infinity) this.#alarm.set(next - now);
-  }
-
-  /**
-   * The publishes that may be on their way over HTTP, where requests overtake each other: only the first. The others stay unsent, so
-   * cancel() drops them at no cost. A full store still takes removals, so one of them may pass.
-   */
-  get #overHttp() {
-    const [first] = this.#entries.values();
-    const removal =
-      this.trouble === 'storage_full' && [...this.#entries.values()].find(({ data }) => data === undefined);
-    return [first, removal !== first && removal].filter(Boolean);
   }
 
   #send(entry, now) {
@@ -236,11 +243,22 @@ export class Outbox {
     this.pump();
   }
 
-  /** All publishes wait for as long as the node asks. If that goes on, another node may accept them. */
-  #delay(entry, { code, retry_ms: retryMs = 0 }) {
-    entry.dueAt = this.#pausedUntil = this.#inkmesh._clock.now() + Math.max(retryMs, RETRY_MS);
+  /**
+   * All publishes wait for as long as the node asks. If that goes on, another node may accept them. A drawing's size limit is the same at
+   * every node, and concerns no other channel.
+   */
+  #delay(entry, { code, limit, retry_ms: retryMs = 0 }) {
+    entry.dueAt = this.#inkmesh._clock.now() + Math.max(retryMs, RETRY_MS);
+    entry.limit = limit;
     this.trouble = code;
-    if (code !== 'rate_limited') this.#leaving.setAtMost(this.#leaveAfterMs);
+    if (code === 'storage_full' && !this.#full.has(entry.channel)) this.#full.set(entry.channel, entry);
+    if (limit) {
+      // This attempt has stored nothing, so a publish that is taken back needs no room to be removed.
+      if (!--entry.sent && entry.cancelled) this.cancel(entry.op);
+    } else {
+      this.#pausedUntil = entry.dueAt;
+      if (code !== 'rate_limited') this.#leaving.setAtMost(this.#leaveAfterMs);
+    }
     this.#inkmesh._changed();
   }
 
@@ -266,7 +284,8 @@ export class Outbox {
     }
   }
 
-  #remove({ op }) {
+  #remove({ op, channel }) {
+    if (this.#full.get(channel)?.op === op) this.#full.delete(channel);
     this.#entries.delete(op);
     this.#unkept.delete(op);
     this.#ended.push(op);

@@ -1,9 +1,4 @@
-import { Alarm } from './clock.js';
 import { Emitter } from './emitter.js';
-import { isTemporary } from './errors.js';
-
-const REQUEST_BYTES = 1_000; // more than a request takes besides its cursor
-const REPEAT_MS = 1_000; // before the drawing is requested again
 
 /**
  * @typedef {{client: string, node: string, user?: string, name?: string, color?: string}} Person
@@ -22,9 +17,10 @@ const REPEAT_MS = 1_000; // before the drawing is requested again
 /**
  * @extends {Emitter<SubscriptionEvents>}
  *
- * An open channel. It survives changes of the connection, because it keeps the cursor. It also checks the protocol's
- * promise: of each origin, number n + 1 follows n, as a stroke or within a gap. If a node breaks it, the stroke is not
- * emitted, and the channel is requested again from the cursor.
+ * One use of a channel. It survives changes of the connection, because it keeps its cursor.
+ *
+ * If the channel is open already, the subscription starts to read with its first listener for `strokes`, `live` or `state`. Until then
+ * it costs no request, and shows the state, the cursor and the resets of the oldest one that reads.
  *
  * Events:
  *   - `strokes`(stroke[]): strokes arrived, each once. Those without `data` are removals and gaps.
@@ -35,45 +31,59 @@ const REPEAT_MS = 1_000; // before the drawing is requested again
  *   - `state`(): `state` or `complete` changed.
  *   - `refused`({code, message}): the node refused to open the channel, or a new token does not allow it any more.
  *   - `deleted`(): the channel was deleted for ever.
+ *   - `closed`(): close() or client.unsubscribe() was called.
  */
 export class Subscription extends Emitter {
+  #shared;
+  /** Undefined while it neither reads nor has ended. @type {string | undefined} */
+  #state;
+  #complete = false;
+  #hasStarted = false;
+  #isAccepted = false; // a node has answered its start
+  #fromBeginning = false; // request all strokes again, not only those after the cursor
+  /** The list of the last `presence` event. @type {Map<string, Person> | undefined} */
+  #people;
+
+  /**
+   * @internal
+   * @param {string} channel
+   * @param {{cursor?: Record<string, number>, since?: number, last?: number, live?: boolean, presence?: boolean}} options As for
+   *     client.subscribe().
+   * @param {import('./channel.js').Channel} shared
+   */
+  constructor(channel, { cursor, since, last, live, presence }, shared) {
+    super();
+    this.channel = channel;
+    this.#shared = shared;
+    /** @internal Where to start without a cursor. */
+    this._begin = { since, last, live };
+    /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
+    this._cursor = cursor && { ...cursor };
+    if (!shared._users++) this._listened('strokes');
+    if (presence) {
+      this.#people = new Map();
+      shared._watchPresence();
+    }
+  }
+
   /**
    * 'waiting' (for a connection or an answer), 'replaying' (stored strokes arrive), 'live', 'refused', 'deleted' or
    * 'closed'.
+   *
+   * @returns {string}
    */
-  state = 'waiting';
-  /** True if no acknowledged stroke is missing. */
-  complete = false;
-  /** How many clients have the channel open. */
-  total = 0;
-  #wantsPresence;
-  #inkmesh;
-  #fromBeginning = false; // request all strokes again, not only those after the cursor
-  /** @type {Map<string, {client: string, node: string, user?: string, name?: string, color?: string}>} */
-  #present = new Map();
-  #begin;
-  #repeat;
-  #requests = 0;
+  get state() {
+    return this.#state ?? this.#shown.state;
+  }
 
-  /**
-   * @param {string} channel
-   * @param {{cursor?: Record<string, number>, since?: number, last?: number, live?: boolean}} options As for
-   *     client.subscribe().
-   * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
-   */
-  constructor(channel, { cursor, since, last, live }, inkmesh) {
-    super();
-    this.channel = channel;
-    this.#inkmesh = inkmesh;
-    this.#begin = { since, last, live };
-    /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
-    this._cursor = cursor && { ...cursor };
-    this.#repeat = new Alarm(inkmesh._clock, () => (this.state === 'waiting' ? this.ask() : this.#askPresence()));
+  /** True if no acknowledged stroke is missing. @returns {boolean} */
+  get complete() {
+    return this.#hasStarted ? this.#complete : this.#shown.complete;
   }
 
   /** The strokes received so far: the highest seq of each origin. @returns {Record<string, number>} */
   get cursor() {
-    return { ...this._cursor };
+    return { ...this.#shown._cursor };
   }
 
   /**
@@ -81,146 +91,160 @@ export class Subscription extends Emitter {
    * more than 200 clients, 200.
    */
   get present() {
-    return [...this.#present.values()];
+    return [...this.#shared._people.values()];
+  }
+
+  /** How many clients have the channel open. */
+  get total() {
+    return this.#shared.total;
   }
 
   /** Requests all strokes again. The event `reset` says when they follow. */
   restart() {
-    this.#fromBeginning = true;
-    this.#askSoon();
+    if (this.#isOver) return;
+    if (this.#hasStarted) {
+      this.#fromBeginning = true;
+      this.#shared._askSoon();
+      this.#setState('waiting');
+    } else this.#shared._readers[0]?.restart();
   }
 
-  // ---- called by the InkmeshClient ----------------------------------------------------------------------------------
+  /** Ends this subscription. The channel stays open while the client has others. */
+  close() {
+    if (this.state === 'closed') return;
+    const wasBehind = this._isReading && this.#state !== 'live';
+    this.#state = 'closed';
+    this.#shared._leave(this, wasBehind);
+    this.emit('state');
+    this.emit('closed');
+  }
 
   /** From now on, emits `presence`. */
   watchPresence() {
-    this.#wantsPresence = true;
-    if (this.#isOpen) this.#askPresence();
+    this.#shared._watchPresence();
   }
 
-  /** Sends the subscribe request, from the cursor on. */
+  /** Repeats the request for a channel that was refused. */
   ask() {
-    if (this.#isOver) return;
-    const { cursor } = this;
-    const isUsable =
-      this._cursor &&
-      !this.#fromBeginning &&
-      JSON.stringify(cursor).length + REQUEST_BYTES < this.#inkmesh._connection.welcome?.limits.message_bytes;
-    const request = ++this.#requests;
-    this.#setState('waiting');
-    this.#inkmesh._request(
-      { type: 'subscribe', channel: this.channel, ...(isUsable ? { cursor } : this.#begin) },
-      (answer) => request === this.#requests && this.receive(answer),
-    );
+    this.#shared._askRefused();
   }
 
-  connectionChanged(isConnected) {
-    this.#repeat.clear();
-    if (isConnected) this.ask();
-    else if (!this.#isOver) this.#setState('waiting');
-  }
-
-  close() {
-    if (!this.#isOver) this.#inkmesh._request({ type: 'unsubscribe', channel: this.channel });
-    this.#end('closed');
-  }
-
-  /** Takes a message about this channel, also the answers to its requests. */
+  /** Takes the answer to a request for presence that the caller has sent. */
   receive(message) {
-    const { type, complete } = message;
-    if (this.#isOver) return;
-    if (type === 'subscribed') this.#subscribed(message);
-    else if (type === 'error') this.#failed(message);
-    else if (type === 'deleted') this.#end(type, message);
-    else if (type === 'presence') this.#presence(message);
-    else if (type === 'signal') this.emit(type, message);
-    else if (!this.#isOpen) return;
-    else if (type === 'stroke') this.#strokes([message]);
-    else if (type === 'strokes') this.#strokes(message.strokes);
-    else if (type === 'live') {
-      this.complete = complete;
-      this.#setState(type);
-      this.emit(type, message);
-    }
+    this.#shared._receive(message);
   }
 
-  /** Otherwise strokes belong to an earlier request. */
-  get #isOpen() {
-    return this.state === 'replaying' || this.state === 'live';
+  // ---- for the Channel ----------------------------------------------------------------------------------------------
+
+  /** @internal */
+  get _isReading() {
+    return this.#hasStarted && !this.#hasEnded;
+  }
+
+  /** @internal Whether `_cursor` is the position after which it needs strokes. */
+  get _isPlaced() {
+    return this.#isAccepted && !this.#fromBeginning;
+  }
+
+  /** @internal The cursor to request, if any. */
+  get _resumeAt() {
+    return !this.#fromBeginning && this._cursor;
+  }
+
+  /** @internal @param {string} name */
+  _listened(name) {
+    const shared = this.#shared;
+    if (this.#hasStarted || this.#isOver || shared.state === 'closed') return;
+    // Only a request can tell a newcomer why the channel is not open.
+    const starts = /^(strokes|live|state)$/.test(name) || /refused|deleted/.test(shared.state);
+    this.#people ??= shared._people;
+    shared._members.add(this);
+    if (!starts) return;
+    this.#hasStarted = true;
+    this.#state = 'waiting';
+    shared._ask();
+  }
+
+  /** @internal A node has answered its start. @param {Record<string, number> | false} start False: it continues after the cursor. */
+  _place(start) {
+    this.#isAccepted = true;
+    if (!start || this.#hasEnded) return;
+    const before = this.cursor;
+    this._cursor = { ...start };
+    this.#fromBeginning = false;
+    const told = [...this.#shared._members].filter((member) => member.#shown === this);
+    if (Object.keys(before).length) for (const member of told) member._tell('reset');
+    this._wait();
+  }
+
+  /** @internal The strokes after its cursor follow. If it is live, it does not notice that others catch up. */
+  _replay() {
+    if (this.#state !== 'waiting' || !this._isPlaced) return;
+    this.#complete = false;
+    this.#setState('replaying');
+  }
+
+  /** @internal @param {import('./drawing.js').Stroke[]} strokes Without holes, from its cursor or earlier. @param {boolean} mustCopy */
+  _take(strokes, mustCopy) {
+    if (this.#state !== 'replaying' && this.#state !== 'live') return;
+    const fresh = strokes.filter(
+      ({ origin, seq }) => seq > (this._cursor[origin] ?? 0) && (this._cursor[origin] = seq),
+    );
+    if (fresh.length) this.emit('strokes', mustCopy ? JSON.parse(JSON.stringify(fresh)) : fresh);
+  }
+
+  /** @internal @param {Record<string, any>} live */
+  _caughtUp(live) {
+    if (this.#state !== 'replaying' && !(this.#state === 'live' && live.complete && !this.#complete)) return;
+    this.#complete = live.complete;
+    this.#setState('live');
+    this._tell('live', live);
+  }
+
+  /** @internal @param {Map<string, Person>} people */
+  _showPeople(people) {
+    const before = this.#people;
+    this.#people = people;
+    const onlyIn = (a, b) => [...a].flatMap(([key, person]) => (b.has(key) ? [] : [person]));
+    this._tell('presence', this.present, { joined: onlyIn(people, before), left: onlyIn(before, people) });
+  }
+
+  /** @internal @param {string} name @param {...any} values */
+  _tell(name, ...values) {
+    if (!this.#hasEnded) this.emit(name, ...values);
+  }
+
+  /** @internal It waits for the next answer. @param {boolean} [isNewChance] Also if it was refused. */
+  _wait(isNewChance) {
+    if (!(isNewChance ? this.#isOver : this.#hasEnded)) this.#setState(this.#hasStarted ? 'waiting' : undefined);
+  }
+
+  /** @internal @param {'closed' | 'refused' | 'deleted'} state Also the name of the event. */
+  _end(state, reason) {
+    if (this.#state === state || (this.#isOver && state !== 'closed')) return;
+    this.#setState(state);
+    if (this.#state === state) this.emit(state, reason);
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------
+
+  /** Whose position it shows. @returns {Subscription | import('./channel.js').Channel} */
+  get #shown() {
+    return this.#hasStarted ? this : (this.#shared._readers[0] ?? this.#shared);
   }
 
   /** True if the channel is not open any more, and a new connection changes nothing. */
   get #isOver() {
-    return this.state === 'closed' || this.state === 'deleted';
+    return this.#state === 'closed' || this.#state === 'deleted';
   }
 
-  /** @param {'closed' | 'refused' | 'deleted'} state Also the name of the event. */
-  #end(state, reason) {
-    this.#repeat.clear();
-    this.#setState(state);
-    this.emit(state, reason);
-  }
-
-  #failed(error) {
-    if (isTemporary(error.code)) this.#repeat.set(error.retry_ms ?? REPEAT_MS);
-    else this.#end(error.code === 'deleted' ? 'deleted' : 'refused', error);
-  }
-
-  #subscribed({ mode, cursor }) {
-    if (mode !== 'delta') {
-      // The node does not continue after our cursor, so the earlier strokes are discarded.
-      const before = this.cursor;
-      this._cursor = cursor;
-      this.#fromBeginning = false;
-      if (Object.keys(before).length) this.emit('reset');
-    }
-    this.complete = false;
-    this.#setState('replaying');
-    this.#askPresence();
-  }
-
-  #strokes(strokes) {
-    const fresh = strokes.filter(({ origin, seq, first = seq }) => {
-      const due = (this._cursor[origin] ?? 0) + 1;
-      const isDue = first <= due && due <= seq;
-      if (isDue) this._cursor[origin] = seq;
-      else
-        this.#inkmesh.emit('violation', { what: seq < due ? 'repeated stroke' : 'missing stroke', origin, seq, due });
-      if (first > due) this.#askSoon();
-      return isDue;
-    });
-    if (fresh.length) this.emit('strokes', fresh);
-  }
-
-  #askSoon() {
-    if (this.#isOver) return;
-    this.#setState('waiting');
-    this.#repeat.setAtMost(REPEAT_MS);
-  }
-
-  // ---- presence -----------------------------------------------------------------------------------------------------
-
-  #askPresence() {
-    if (!this.#wantsPresence) return;
-    this.#inkmesh._request({ type: 'presence', channel: this.channel }, (answer) => this.receive(answer));
-  }
-
-  /** Takes the whole list, `clients`, or its changes. */
-  #presence({ clients, joined = clients, left = [], total }) {
-    const before = this.#present;
-    const now = new Map(clients ? [] : before);
-    const keyOf = ({ node, client }) => `${node} ${client}`;
-    for (const entry of left) now.delete(keyOf(entry));
-    for (const entry of joined) now.set(keyOf(entry), entry);
-    this.#present = now;
-    this.total = total ?? now.size;
-    const onlyIn = (a, b) => [...a.values()].filter((entry) => !b.has(keyOf(entry)));
-    this.emit('presence', this.present, { joined: onlyIn(now, before), left: onlyIn(before, now) });
+  get #hasEnded() {
+    return this.#isOver || this.#state === 'refused';
   }
 
   #setState(state) {
-    if (this.state === state) return;
-    this.state = state;
+    if (this.#state === state) return;
+    this.#state = state;
     this.emit('state');
   }
 }

@@ -65,6 +65,11 @@ export class Credential {
     return hasRight(rooms, this.drawing.room, rights) || hasRight(channels, `yjs:${this.drawing.room}`, rights);
   }
 
+  /** The token with the most rights. The owner may have come by a link that she has made. @returns {Promise<string | undefined>} */
+  async strongest() {
+    return this.owner ? this.personal() : this.link;
+  }
+
   /**
    * The owner's token, renewed if that is due.
    *

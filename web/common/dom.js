@@ -19,6 +19,7 @@ export const ICONS = {
   share: 'M12 15V4M8 8l4-4 4 4M6 12H5v8h14v-8h-1',
   text: 'M6 3h8l4 4v14H6zM9 12h6M9 16h6',
   view: 'M2 12q4-7 10-7t10 7q-4 7-10 7T2 12M15 12a3 3 0 1 1-6 0 3 3 0 0 1 6 0',
+  warning: 'M12 4l9 16H3zM12 10v4M12 17v.1',
 };
 
 /**

@@ -3,7 +3,10 @@
 import { Visit } from '../boards/visit.js';
 import { Emitter } from '../client/emitter.js';
 import { addressWithoutToken, homeAddress, isGenerated, showAddress } from './address.js';
-import { fileNameOf } from './files.js';
+import { atMost } from './at_most.js';
+import { fileNameOf, saveFile } from './files.js';
+import { FullPanel } from './full_panel.js';
+import { fullInWords } from './full_words.js';
 import { Gate } from './gate.js';
 import { Header } from './header.js';
 import { useShortcutKeys } from './keys.js';
@@ -15,6 +18,7 @@ import { keepForOffline } from './offline.js';
 import { PeoplePanel } from './people_panel.js';
 import { currentPerson, isSignedOut, watchPerson } from './session.js';
 import { SharePanel } from './share_panel.js';
+import { language } from './texts.js';
 import './theme.js';
 import { DrawingTitle, cleanTitle } from './title.js';
 
@@ -49,6 +53,11 @@ export class Frame {
   /** The data of this person's strokes that no node has stored. follow() sets it. @type {() => unknown[]} */
   unsaved = () => [];
   #texts;
+  #fullPanel;
+  /** Why the changes that wait have found no room. @type {import('./full_words.js').Full | undefined} */
+  #full;
+  /** Set by follow(). @type {import('../client/editor.js').Editor | undefined} */
+  #drawing;
   #placeholder;
   #isSignedOut = false;
   #isRecovering = false;
@@ -103,6 +112,8 @@ export class Frame {
       rename: (title) => this.rename(title),
       done: () => this.#events.emit('done'),
     });
+    this.#fullPanel = new FullPanel(texts, { download: () => this.#download(), makeRoom: () => this.makeRoom() });
+    this.header.actions.before(this.#fullPanel.button, this.#fullPanel.panel);
     this.header.home.addEventListener('click', (event) => this.#leave(event));
     this.showState({ connection: 'opening', waiting: 0, readOnly: true });
     void this.visit.before.then(() => this.showState(...this.#shown));
@@ -154,7 +165,9 @@ export class Frame {
     if (isLive && !state.error) this.links.mayWrite = !readOnly;
     if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
       void this.links.learn();
-    const mark = describe(state, this.#texts, error, this.#isSlow);
+    // A newer version of a refused change waits in its place, and has not been refused yet.
+    this.#full = state.full ?? (state.waiting > 0 && isLive ? this.#full : undefined);
+    const mark = describe({ ...state, full: this.#full }, this.#texts, error, this.#isSlow);
     // In doubt, nobody is invited to write what may never be saved.
     if (this.#isBlocked !== false && this.#isText && connection === 'offline' && !state.overdue)
       mark.advice = mark.detail = this.#isBlocked ? this.#texts.needsWebSockets : '';
@@ -162,12 +175,33 @@ export class Frame {
       mark.advice = mark.detail = this.#texts.overHttp;
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
       mark.advice = mark.detail = this.#texts.storageFailed;
+    const person = { mayMakeRoom: this.makeRoom !== undefined, isText: this.#isText };
+    const full = this.#full && !isShut ? fullInWords(this.#full, person, this.#texts, language) : undefined;
+    this.#fullPanel.show(full);
+    if (full) mark.detail ??= full.why;
     this.header.showState(mark, { isShut, isLive, readOnly });
     if (connection === 'deleted') this.visit.deleted();
     else if (isShut) this.visit.refused();
     else if (isLive) this.visit.opened(!readOnly);
     this.#showGate(state);
     if (connection === 'refused' && before !== 'refused') void this.#recover();
+  }
+
+  /** Opens the dialog "Make room". Undefined unless this person may use it. @returns {(() => Promise<boolean>) | undefined} */
+  get makeRoom() {
+    if (!this.#drawing || !this.links.mayAdminister) return undefined;
+    const { client, channel } = this.#drawing;
+    const token = () => this.credential.strongest();
+    return async () => {
+      const { makeRoom } = await import('../history/make_room.js');
+      return makeRoom(this.#texts, { client, channel, token, unsaved: this.unsaved });
+    };
+  }
+
+  /** Saves the unsaved work as a file. */
+  #download() {
+    const rescued = this.gate.rescue();
+    if (rescued) saveFile(rescued.blob, `${this.fileName}.${rescued.extension}`);
   }
 
   /** Notes when changes have been waiting for long. @param {boolean} isRestart The time counts from now on. */
@@ -303,6 +337,7 @@ export class Frame {
     subscription.on('strokes', noteTime);
     noteTime(drawing.strokes);
     this.#followAccess(drawing);
+    this.#drawing = drawing;
   }
 
   /** @param {import('../client/editor.js').Editor} drawing */
@@ -332,7 +367,7 @@ export class Frame {
   async #leave(event) {
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
     event.preventDefault();
-    await Promise.race([this.visit.flush(), new Promise((resolve) => setTimeout(resolve, LEAVE_MS))]);
+    await atMost(LEAVE_MS, this.visit.flush());
     location.assign(this.header.home.href);
   }
 }

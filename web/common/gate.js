@@ -1,7 +1,7 @@
 // The page for somebody without access, in place of the drawing: why, what to do, and what becomes of unsaved changes.
 import { element, icon } from './dom.js';
 import { saveFile } from './files.js';
-import { KEYBOARD_EVENTS } from './header.js';
+import { KEYBOARD_EVENTS } from './keys.js';
 import { openSignIn } from './session.js';
 import { direction, language } from './texts.js';
 

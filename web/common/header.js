@@ -1,11 +1,8 @@
 // The header of board, pad and text: the way to the start page, the title, whether changes are saved, the people, and sharing.
 import { element, icon, setText } from './dom.js';
-import { isComposing } from './keys.js';
+import { KEYBOARD_EVENTS, isComposing } from './keys.js';
 import { direction, language } from './texts.js';
 import { TITLE_LENGTH_MAX } from './title.js';
-
-/** Editors listen to the whole document. */
-export const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];
 
 /** As in header.css. */
 const TITLE_FONT = '600 16px system-ui, sans-serif';

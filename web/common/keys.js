@@ -1,4 +1,4 @@
-// Shortcuts on keyboards without Latin letters.
+// Keyboard events, and shortcuts on keyboards without Latin letters.
 
 /** @type {Record<string, string>} */
 const SIGNS = { BracketLeft: '[', BracketRight: ']', Minus: '-', Equal: '=' };
@@ -33,3 +33,6 @@ export function useShortcutKeys() {
 
 /** Whether a key belongs to an input method. Safari ends the composition before it reports the last key. @param {KeyboardEvent} event */
 export const isComposing = (event) => event.isComposing || event.keyCode === 229;
+
+/** Editors listen to the whole document, so the pages' own controls keep these events to themselves. */
+export const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];

@@ -1,4 +1,5 @@
 // Which links a page can give to others, and what they allow.
+import { keepsHistory } from '../excalidraw/rights.js';
 import { callNodes, learnOtherNodes } from './calls.js';
 import { rightsInWords } from './link_words.js';
 import { askAccess } from './session.js';
@@ -52,6 +53,13 @@ export class LinkSource {
     return this.access.sign_in !== 'off' && (owner !== undefined || this.#credential.allows(['admin']));
   }
 
+  /** Whether this person has the right `admin` on the drawing, and may remove things permanently. */
+  get mayAdminister() {
+    const credential = this.#credential;
+    const isAdmin = credential.allows(['admin']) || this.hasNoAuth || this.#anonymous === 'admin';
+    return Boolean(credential.owner) || (isAdmin && !keepsHistory(credential.claims));
+  }
+
   /** The token of the page's own link, if others may have it. */
   get passedOn() {
     const { link, claims } = this.#credential;
@@ -75,14 +83,22 @@ export class LinkSource {
    */
   async make(right, reset) {
     const credential = this.#credential;
-    const token = credential.owner ? await credential.personal() : credential.link;
-    const body = JSON.stringify({ ...credential.drawing, right, ...(reset && { reset }) });
-    return (await (await callNodes('POST', 'links', { token, body, patienceMs: PATIENCE_MS })).json()).token;
+    const token = await credential.strongest();
+    const ask = async (/** @type {object} */ more) => {
+      const body = JSON.stringify({ ...credential.drawing, right, ...(reset && { reset }), ...more });
+      return (await (await callNodes('POST', 'links', { token, body, patienceMs: PATIENCE_MS })).json()).token;
+    };
+    if (right === 'read') return ask({});
+    // A node of release 0.5.0 refuses the field.
+    return ask({ keep_history: true }).catch((error) => (error.status === 400 ? ask({}) : Promise.reject(error)));
   }
 
   /** @param {'read' | 'write'} right @param {string} [token] */
   explainMade(right, token) {
-    return rightsInWords({ claims: readClaims(token), right, anonymous: this.#anonymous }, this.#texts, language);
+    const claims = readClaims(token);
+    const mayRemove =
+      right === 'write' && claims.channels && 'channel' in this.#credential.drawing && !keepsHistory(claims);
+    return rightsInWords({ claims, right, anonymous: this.#anonymous, mayRemove }, this.#texts, language);
   }
 
   explainPassedOn() {

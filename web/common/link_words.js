@@ -16,17 +16,19 @@ export const isLocal = (link) =>
  * @param {ReturnType<typeof import('./token.js').readClaims>} link.claims Of its token. Empty without one.
  * @param {keyof typeof RANKS | undefined} link.right Of that token. Undefined until a node has accepted the link.
  * @param {keyof typeof RANKS} link.anonymous The right of people without a token.
+ * @param {boolean} [link.mayRemove] It is an edit link that does not protect the history.
  * @param {Texts} texts
  * @param {string} language
  */
-export function rightsInWords({ claims, right, anonymous }, texts, language) {
+export function rightsInWords({ claims, right, anonymous, mayRemove }, texts, language) {
   const isNeeded = anonymous === 'none' || RANKS[right ?? 'none'] > RANKS[anonymous];
   const allowed = isNeeded ? right : anonymous;
   if (allowed === 'none') return texts.shareNothing;
   const end = new Date(claims.exp * 1_000);
+  const isAdmin = [anonymous, ...Object.values({ ...claims.channels, ...claims.rooms })].includes('admin');
   const sentences = [
     allowed === undefined ? texts.share : texts[allowed === 'read' ? 'shareView' : 'shareEdit'],
-    [anonymous, ...Object.values({ ...claims.channels, ...claims.rooms })].includes('admin') && texts.shareDelete,
+    (isAdmin || mayRemove) && texts.shareDelete,
     wideRights(claims).length > 0 && texts.shareWide,
     isNeeded &&
       end.getTime() &&

@@ -2,7 +2,7 @@
  * As the state of a board, and `isIncomplete`: nodes that may have more do not answer.
  *
  * @typedef {Pick<import('../excalidraw/binding.js').BoardState, 'connection' | 'reason' | 'waiting' | 'overdue' | 'copies' |
- *     'readOnly' | 'error'> & {isIncomplete?: boolean}} PageState
+ *     'full' | 'readOnly' | 'error'> & {isIncomplete?: boolean}} PageState
  */
 
 /**
@@ -28,6 +28,7 @@ export function describe(state, texts, error, isSlow) {
     return { tone: 'bad', text, ...withReason(texts.goOn) };
   }
   if (refusal) return { tone: 'bad', text: texts.notSaved, detail: refusal };
+  if (state.full) return { tone: 'bad', text: count(texts.waiting, waiting) };
   if (state.isIncomplete && waiting === 0)
     return { tone: 'busy', text: texts.incomplete, detail: texts.historyIncomplete };
   if (readOnly) return { tone: 'good', text: texts.viewOnly };

@@ -79,6 +79,7 @@ async function removeUnused(cache, kept) {
 async function keepPages(own) {
   const home = homeAddress();
   const opened = { ...recall(OPENED), [own]: true };
+  if (PAGES.includes(own)) remember(OPENED, opened);
   let isDone = true;
   /** @param {string} what @param {unknown} error */
   const fail = (what, error) => {
@@ -108,7 +109,6 @@ async function keepPages(own) {
  */
 export async function keepForOffline() {
   const own = (location.origin + location.pathname).slice(homeAddress().length);
-  if (PAGES.includes(own)) remember(OPENED, { ...recall(OPENED), [own]: true });
   for (const pauseMs of PAUSES_MS) {
     if (await keepPages(own)) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));

@@ -1,5 +1,6 @@
 // The service worker, which nodes serve as /offline.js. It asks the network first, so it never shows an outdated page while a node
 // answers. Otherwise it returns what offline.js has kept.
+import { atMost } from './at_most.js';
 import { DOOR, PAGES, cacheNameOf } from './offline_cache.js';
 
 const worker = /** @type {any} */ (globalThis);
@@ -34,8 +35,7 @@ async function answer(request, path) {
   const kept = await offlineAnswer(request, path);
   if (!kept) return request.mode === 'navigate' ? fetch(request).catch(notKept) : fetch(request);
   if (isFile(path)) return kept; // its name has a hash of its content
-  const late = new Promise((resolve) => setTimeout(resolve, ANSWER_MS));
-  const response = await Promise.race([fetch(request).catch(() => undefined), late]);
+  const response = await atMost(ANSWER_MS, fetch(request)).catch(() => undefined);
   // 404 comes from a node of another release, and 5xx from a load balancer without nodes.
   return response && response.status !== 404 && response.status < 500 ? response : kept;
 }

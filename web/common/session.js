@@ -2,6 +2,7 @@
 // docs/reference/protocol.md has the routes.
 import { InkmeshError } from '../client/errors.js';
 import { belongsTo, homeAddress, pageAddress, showAddress } from './address.js';
+import { atMost } from './at_most.js';
 import { callNodes } from './calls.js';
 import { recall, remember } from './memory.js';
 import { hasExpired, readClaims } from './token.js';
@@ -178,7 +179,7 @@ export async function personalToken(wasRefused = false) {
   const isUsable = !wasRefused && !hasExpired(person.token);
   if (isUsable && age < RENEW_MS[person.via]) return person.token;
   renewing ??= renew(person).finally(() => (renewing = undefined));
-  await (isUsable ? Promise.race([renewing, new Promise((resolve) => setTimeout(resolve, RENEW_WAIT_MS))]) : renewing);
+  await (isUsable ? atMost(RENEW_WAIT_MS, renewing) : renewing);
   return currentPerson()?.token;
 }
 

@@ -69,7 +69,11 @@ export function encryptedFetch(fetch, strokes, sealer, crypto) {
     const answer = await fetch(address, options);
     const json = async () => {
       const page = JSON.parse(await answer.text());
-      return { ...page, strokes: await strokes.readAll(page.strokes) };
+      const read = await strokes.readAll(page.strokes);
+      // What cannot be read still takes room. The property is hidden, because anybody may have written it.
+      for (const [i, { data }] of page.strokes.entries())
+        if (data !== undefined && !('data' in read[i])) Object.defineProperty(read[i], '_unread', { value: data });
+      return { ...page, strokes: read };
     };
     return answer.ok ? Object.assign(answer, { json }) : answer;
   }

@@ -2,6 +2,7 @@
 // browsers do not send: `/encrypted?board=abc123#key=…`.
 import { entryOf } from '../boards/entries.js';
 import { newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { atMost } from '../common/at_most.js';
 import { prefixOfNewBoard } from '../common/credential.js';
 import { encrypted, newKey } from './index.js';
 
@@ -73,7 +74,7 @@ async function completeFromList(secrets) {
   const given = secrets.get('key') ?? '';
   if (given.length === KEY_LENGTH) return;
   const listed = entryOf({ kind: 'encrypted', name: readAddress(location.search, true).board });
-  const entry = await Promise.race([listed, new Promise((resolve) => setTimeout(resolve, LIST_MS))]);
+  const entry = await atMost(LIST_MS, listed);
   if (!entry?.key?.startsWith(given.slice(0, KEY_LENGTH))) return;
   secrets.set('key', entry.key);
   if (entry.token && !secrets.has('token')) secrets.set('token', entry.token);

@@ -20,9 +20,11 @@ export class Reading {
   #hasRead = false; // something that others have drawn
   #hasReadOwn = false;
   #hasReadEarlier = false; // own strokes from before this page, or from after the board was open
-  /** The origin and the seq of each stroke: some arrive several times. */
+  /** The origin, the seq and the channel of each stroke: some arrive several times. */
   #sealed = new Set();
   #plain = new Set();
+  /** Those that were counted and then removed. A later subscription gets them again, and may close before their removal. */
+  #removed = new Set();
 
   /** @param {(unread: Unread) => void} changed */
   constructor(changed) {
@@ -30,14 +32,16 @@ export class Reading {
   }
 
   /** For restore(), because nodes do not send the strokes again that are in the browser's copy of the board. */
-  get kept() {
-    return { hasRead: this.#hasRead, sealed: [...this.#sealed], plain: [...this.#plain] };
+  kept(channel) {
+    const end = ` ${channel}`;
+    const of = (list) => [...list].flatMap((place) => (place.endsWith(end) ? [place.slice(0, -end.length)] : []));
+    return { hasRead: this.#hasRead, sealed: of(this.#sealed), plain: of(this.#plain) };
   }
 
-  restore({ hasRead, sealed, plain }) {
+  restore(channel, { hasRead, sealed, plain }) {
     this.#hasRead ||= hasRead;
-    for (const place of sealed) this.#sealed.add(place);
-    for (const place of plain) this.#plain.add(place);
+    for (const place of sealed) this.#sealed.add(`${place} ${channel}`);
+    for (const place of plain) this.#plain.add(`${place} ${channel}`);
     this.#report();
   }
 
@@ -56,22 +60,27 @@ export class Reading {
   /**
    * A stroke cannot be read.
    *
+   * @param {string} channel
    * @param {string} origin
    * @param {number} seq
    * @param {boolean} isSealed
    */
-  failed(origin, seq, isSealed) {
+  failed(channel, origin, seq, isSealed) {
     const list = isSealed ? this.#sealed : this.#plain;
-    if (list.size < LISTED_MAX) list.add(`${origin} ${seq}`);
+    const place = `${origin} ${seq} ${channel}`;
+    if (list.size < LISTED_MAX && !this.#removed.has(place)) list.add(place);
     this.#report();
   }
 
-  /** @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
-  removed(removes) {
+  /** @param {string} channel @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
+  removed(channel, removes) {
     for (const list of [this.#sealed, this.#plain]) {
       for (const place of list) {
-        const [origin, seq] = place.split(' ');
-        if (removes[origin]?.some(([first, last]) => first <= Number(seq) && Number(seq) <= last)) list.delete(place);
+        const [origin, seq, name] = place.split(' ');
+        const isNamed = removes[origin]?.some(([first, last]) => first <= Number(seq) && Number(seq) <= last);
+        if (name !== channel || !isNamed) continue;
+        list.delete(place);
+        if (this.#removed.size < LISTED_MAX) this.#removed.add(place);
       }
     }
     this.#report();

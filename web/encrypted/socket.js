@@ -58,9 +58,11 @@ export function encryptedSocket(WebSocket, strokes, sealer, reading, fetch) {
   const opened = (message, text) => {
     switch (message.type) {
       case 'stroke':
-        return strokes.receive([message]).then(([stroke]) => JSON.stringify(stroke));
+        return strokes.receive(message.channel, [message]).then(([stroke]) => JSON.stringify(stroke));
       case 'strokes':
-        return strokes.receive(message.strokes).then((read) => JSON.stringify({ ...message, strokes: read }));
+        return strokes
+          .receive(message.channel, message.strokes)
+          .then((read) => JSON.stringify({ ...message, strokes: read }));
       case 'signal':
         return strokes.open('signal', message.data).then((read) => read && JSON.stringify({ ...message, ...read }));
       case 'presence':

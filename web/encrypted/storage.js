@@ -69,18 +69,18 @@ export class EncryptedStorage {
     const { files, unread, drawing } = JSON.parse(text);
     for (const name of files) this.#strokes.addFile(name);
     if (drawing.strokes.some((stroke) => 'data' in stroke)) this.#reading.readOwn(false); // `unread` knows those of others
-    this.#reading.restore(unread);
+    this.#reading.restore(channel, unread);
     return drawing;
   }
 
   async keepCopy(channel, text) {
     // The copy of somebody with the right key stays.
     if (this.#reading.wrongKey) return;
-    await this.#writing.add(text && this.#sealCopy(text), (ready) => this.#kept?.keepCopy(channel, ready));
+    await this.#writing.add(text && this.#sealCopy(channel, text), (ready) => this.#kept?.keepCopy(channel, ready));
   }
 
-  async #sealCopy(drawing) {
-    const more = JSON.stringify({ files: this.#strokes.files, unread: this.#reading.kept });
+  async #sealCopy(channel, drawing) {
+    const more = JSON.stringify({ files: this.#strokes.files, unread: this.#reading.kept(channel) });
     const text = `${more.slice(0, -1)},"drawing":${drawing}}`; // a drawing may have 10 MB: it is not parsed for this
     return JSON.stringify({ sealed: await this.#sealer.sealText('copy', text) });
   }

@@ -124,13 +124,13 @@ export class Strokes {
   }
 
   /** The same for the strokes of an open channel. It counts those that cannot be read. */
-  async receive(strokes) {
+  async receive(channel, strokes) {
     const read = await this.readAll(strokes);
     for (const [i, { data, origin, seq, first, client, op, removes }] of strokes.entries()) {
-      if (first) this.#reading.removed({ [origin]: [[first, data === undefined ? seq : seq - 1]] });
-      if (removes) this.#reading.removed(removes);
+      if (first) this.#reading.removed(channel, { [origin]: [[first, data === undefined ? seq : seq - 1]] });
+      if (removes) this.#reading.removed(channel, removes);
       if (data === undefined) continue;
-      if (!('data' in read[i])) this.#reading.failed(origin, seq, isSealed(data));
+      if (!('data' in read[i])) this.#reading.failed(channel, origin, seq, isSealed(data));
       else if (client === this.client) this.#reading.readOwn(this.#own.has(op));
       else this.#reading.succeeded();
     }

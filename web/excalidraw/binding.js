@@ -1,9 +1,10 @@
 import { EditorWatch } from './editor_watch.js';
-import { removesOf, withoutGone } from './elements.js';
+import { removesOf, storedSinceGone, withoutGone } from './elements.js';
 import { Hand } from './hand.js';
 import { Images } from './images.js';
 import { Overdue } from './overdue.js';
 import { People } from './people.js';
+import { keepsHistory, readClaims } from './rights.js';
 import { Scene, isBeingMade } from './scene.js';
 import { componentOf, isPartOf, keepElements } from './undo.js';
 import { Versions } from './versions.js';
@@ -29,6 +30,8 @@ const PLACE_AND_TOOLS = /^(scroll[XY]|zoom|currentItem.*)$/;
  * @property {number} waiting Changes, images and dropped files that are not stored on enough nodes yet.
  * @property {number} [overdue] Those of them that are finished, and are only in this page since 5 s or longer: a reload would lose them.
  *     The binding tries again to hand them to the client.
+ * @property {{limit?: number}} [full] Changes or images wait for room. `limit`: the drawing's size limit in bytes. Without it, the node's
+ *     store is full.
  * @property {number} [copies] On how many nodes the last change is stored. Undefined before the first one.
  * @property {boolean} readOnly
  * @property {boolean} handwritten The channel has strokes of another application, and no elements.
@@ -142,7 +145,13 @@ export class ExcalidrawBinding {
         report();
       }),
       subscription.on('refused', ({ message }) => (this.#refusal = message)),
-      this.#client.on('state', report),
+      this.#client.on('state', () => {
+        if (this.#full) {
+          this.#images.delayed();
+          this.#later('delete', 0);
+        }
+        report();
+      }),
       this.#client.on('offline', (isOffline) => {
         this.#isOffline = isOffline;
         report();
@@ -305,18 +314,25 @@ export class ExcalidrawBinding {
     const changed = scenes.reduce((sum, scene) => sum + scene.changed.length, 0);
     const [refusal] = scenes.flatMap(({ refusals }) => [...refusals.values()]);
     const connection = this.#connection;
+    const full = this.#full ?? this.#images.full;
     return {
       connection,
       reason: this.#reasonFor(connection),
       node: this.#client.state.node,
       waiting: this.#unconfirmed + changed + this.#backgroundsChosen + this.#images.waiting + this.#receiving,
       overdue: this.#overdue.count,
+      full: full && { limit: full.limit },
       copies: this.#copies,
       readOnly: this.#readOnly,
       handwritten: others > 0 && elements.size === 0,
       error: this.#error ?? refusal ?? this.#images.error,
       people: this.#people.list,
     };
+  }
+
+  /** Set while publishes wait for room. inkmesh-client 0.5.0 does not tell it. */
+  get #full() {
+    return this.#client.state.full?.find(({ channel }) => channel === this.#drawing.channel);
   }
 
   get #connection() {
@@ -352,6 +368,7 @@ export class ExcalidrawBinding {
       if (task === 'show') this.#show();
       else if (task === 'store') this.#storeFinished();
       else if (task === 'storeText') this.#store((element) => element.type === 'text', SLICE_MS);
+      else if (task === 'delete') this.#versions.deleteWithoutData();
       else if (task === 'tell') this.#tell();
       else if (task === 'point') this.#showPeople();
       else this.#report();
@@ -402,7 +419,12 @@ export class ExcalidrawBinding {
       return;
     }
     scene.watchHand(appState);
-    this.#images.keep(elements, files, this.#versions.stored.files);
+    // Until the next show(), the editor still has elements that others have removed permanently. Their images must not be sent again.
+    const isCurrent = (element) => {
+      const newest = this.#versions.newest(element.id);
+      return scene.isChanged(element) || (newest !== undefined && !newest.isDeleted);
+    };
+    this.#images.keep(elements, files, this.#versions.stored.files, isCurrent);
     if (isChosen || wasChanged !== changed.length) this.#later('report', SHOW_MS);
     if (appState.editingTextElement) this.#later('storeText', STORE_TEXT_MS);
     if (isChosen || changed.some(scene.isFinished)) this.#later('store', STORE_MS);
@@ -478,12 +500,16 @@ export class ExcalidrawBinding {
       if (elements) api.updateScene(/** @type {any} */ ({ elements, captureUpdate: 'NEVER', isRepaired: true }));
     }
     if (this.#readOnly) return;
-    const removes = removesOf(
-      returned.filter((stroke) => !this.#expunged.has(stroke)),
-      true,
-    );
-    for (const stroke of returned) this.#expunged.add(stroke);
-    if (removes) this.#client.publish(this.#drawing.channel, undefined, { removes });
+    const fresh = returned.filter((stroke) => !this.#expunged.has(stroke));
+    for (const stroke of fresh) this.#expunged.add(stroke);
+    const removes = removesOf(storedSinceGone(fresh, this.#drawing.strokes), true);
+    if (removes) void this.#expunge(removes);
+  }
+
+  /** If this token must keep the history, the strokes stay hidden in the drawing until the page of somebody else finds them. */
+  async #expunge(removes) {
+    const token = await this.#client['_token']?.get().catch(() => undefined);
+    if (!keepsHistory(readClaims(token))) this.#client.publish(this.#drawing.channel, undefined, { removes });
   }
 
   #showPeople() {

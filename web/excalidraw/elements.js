@@ -40,6 +40,41 @@ export function isElement(value) {
   );
 }
 
+/** By stroke, so that its completed form keeps its identity. @type {WeakMap<object, any>} */
+const completions = new WeakMap();
+
+/**
+ * Nodes acknowledge any data, so an element of another program may lack what isElement() needs. That is derived from its stroke, in the
+ * same way for all readers.
+ *
+ * @template {{data?: any, client?: string, op?: number, ts?: number}} Stroke
+ * @param {Stroke} stroke Is not changed.
+ * @returns {Stroke} The same stroke, unless its `e` has an id or a type and is incomplete.
+ */
+export function completed(stroke) {
+  const { data, client, op, ts = 0 } = stroke;
+  if (isElement(data?.e) || (data?.e?.id ?? data?.e?.type) === undefined) return stroke;
+  if (!completions.has(stroke)) {
+    const { id, type = null, version, versionNonce } = data.e;
+    const number = isText(version) ? Number(version) : version;
+    const e = {
+      ...data.e,
+      id: (isText(id) || Number.isFinite(id) ? String(id) : '') || `${client}-${op}`,
+      type,
+      version: Number.isFinite(number) ? number : 1,
+      versionNonce: Number.isSafeInteger(versionNonce) ? versionNonce : -ts, // of equal versions, the lowest nonce wins
+    };
+    completions.set(stroke, { ...stroke, data: { ...data, e } });
+  }
+  return completions.get(stroke);
+}
+
+/** The element of a stroke, if it has one. @param {{data?: any} | undefined} stroke @returns {Element | undefined} */
+export function elementOf(stroke) {
+  const element = stroke && completed(stroke).data?.e;
+  return isElement(element) ? element : undefined;
+}
+
 const isListOf = (isRight) => (value) => Array.isArray(value) && value.every(isRight);
 
 /**
@@ -58,7 +93,8 @@ export function readStrokes(strokes) {
   const files = new Map();
   const backgrounds = [];
   let others = 0;
-  for (const stroke of strokes) {
+  for (const given of strokes) {
+    const stroke = completed(given);
     const { e: element, f: file, b: background, gone: names } = stroke.data ?? {};
     if (isListOf(isText)(names)) {
       for (const name of names) gone.add(name);
@@ -77,6 +113,22 @@ export function readStrokes(strokes) {
   const returned = [...gone].flatMap((id) => elements.get(id) ?? []);
   for (const id of gone) elements.set(id, [{ data: { e: { ...GONE, id, isGone: true } } }]);
   return { elements, files, backgrounds, others, gone, returned };
+}
+
+/**
+ * The strokes of permanently removed elements that were stored after that removal was announced. Only these may be deleted from the
+ * history unasked: any writer can announce a removal, also one whose token must keep the history.
+ *
+ * @template {{data: any, ts?: number}} Stroke
+ * @param {readonly Stroke[]} returned See readStrokes().
+ * @param {readonly Stroke[]} strokes The whole drawing, in painting order.
+ */
+export function storedSinceGone(returned, strokes) {
+  const since = new Map();
+  for (const { data, ts } of returned.length > 0 ? strokes : []) {
+    if (isListOf(isText)(data?.gone)) for (const id of data.gone) if (!since.has(id)) since.set(id, ts);
+  }
+  return returned.filter(({ data, ts }) => ts > since.get(data.e.id));
 }
 
 /**

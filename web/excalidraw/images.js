@@ -3,6 +3,7 @@ import { createStore, del, entries, set } from 'idb-keyval';
 
 const RETRY_MS = 5_000; // after an image's first failure; doubled after each retry that fails
 const RETRY_MS_MAX = 5 * 60_000; // some networks never let a large image through
+const FULL_RETRY_MS_MAX = 10_000; // somebody may be making room, and watching for the result
 
 /**
  * @typedef {object} ImageFile As Excalidraw has it.
@@ -27,9 +28,11 @@ export class Images {
   #layer;
   /**
    * Images without a stroke, by id. Refused ones are not sent again before the page is loaded again. `reason`: why.
-   * `isKept`: the browser's database has it.
+   * `isKept`: the browser's database has it. `full`: why there was no room for it. `isShown`: an editor has shown it. `isDoubtful`: its
+   * stroke may have waited for room. Meanwhile no stroke named its file, so "Make room" may have deleted the file.
    *
-   * @type {Map<string, {file: ImageFile, state: 'unsent' | 'published' | 'refused', reason?: string, isKept?: boolean}>}
+   * @type {Map<string, {file: ImageFile, state: 'unsent' | 'published' | 'checking' | 'refused', reason?: string, isKept?: boolean,
+   *     full?: {limit?: number}, isShown?: boolean, isDoubtful?: boolean, isLost?: boolean}>}
    */
   #own = new Map();
   /** All images that the editor has had: it loses them when a file is opened, and when it is unmounted. @type {Map<string, ImageFile>} */
@@ -44,6 +47,8 @@ export class Images {
   #requested = new Set();
   #database;
   #isSending = false;
+  /** An upload has found no room since the last pause. */
+  #isRefused = false;
   #retry;
   #isClosed = false;
 
@@ -64,6 +69,11 @@ export class Images {
     return [...this.#own.values()].filter(({ state }) => state !== 'refused').length;
   }
 
+  /** Set while an image waits for room. @returns {{limit?: number} | undefined} */
+  get full() {
+    return [...this.#own.values()].find(({ full }) => full)?.full;
+  }
+
   /** The ids of images that a reload would lose. */
   get unkept() {
     return [...this.#own].filter(([, { state, isKept }]) => state === 'unsent' && !isKept).map(([id]) => id);
@@ -77,7 +87,7 @@ export class Images {
         const [channel, id] = /** @type {string[]} */ (key);
         if (channel !== this.#drawing.channel) continue;
         const file = await this.#layer.open(kept).catch(() => undefined); // sealed with another key
-        if (file && !this.#own.has(id)) this.#own.set(id, { file, state: 'unsent', isKept: true });
+        if (file && !this.#own.has(id)) this.#own.set(id, { file, state: 'unsent', isKept: true, isDoubtful: true });
       }
     } catch {
       this.#database = undefined; // private windows have none: unsent images last as long as the page
@@ -91,17 +101,19 @@ export class Images {
    * @param {readonly object[]} elements Those that the editor shows. It may have further images, of a board that was open before.
    * @param {Record<string, ImageFile>} files
    * @param {Map<string, string>} stored The hashes of stored images, by id.
+   * @param {(element: any) => boolean} [isCurrent] Whether an element is still on the board.
    */
-  keep(elements, files, stored) {
+  keep(elements, files, stored, isCurrent = () => true) {
     let isNews = false;
-    for (const { fileId: id, isDeleted } of elements) {
+    for (const element of elements) {
+      const { fileId: id, isDeleted } = element;
       if (!id || isDeleted) continue;
       if (!Object.hasOwn(files, id)) {
         isNews ||= this.#known.has(id);
         continue;
       }
       this.#known.set(id, files[id]);
-      if (stored.has(id) || this.#own.has(id)) continue;
+      if (stored.has(id) || this.#own.has(id) || !isCurrent(element)) continue;
       this.#own.set(id, { file: files[id], state: 'unsent' });
       this.#write(id);
       isNews = true;
@@ -133,20 +145,48 @@ export class Images {
    * @param {Map<string, string>} stored The hashes of stored images, by id.
    */
   load(api, stored) {
-    for (const [id, { file }] of this.#own) {
-      this.#known.set(id, file);
-      if (!stored.has(id)) continue;
-      this.#own.delete(id);
-      this.#inDatabase((database) => del([this.#drawing.channel, id], database));
+    const elements = /** @type {readonly any[]} */ (api.getSceneElements());
+    const shown = new Set(elements.map(({ fileId }) => fileId));
+    for (const [id, image] of this.#own) {
+      this.#known.set(id, image.file);
+      image.isShown ||= shown.has(id);
+      if (stored.has(id) && !image.isLost) {
+        if (image.isDoubtful) void this.#check(id, stored.get(id));
+        else this.#forget(id);
+      } else if (image.full && image.isShown && !shown.has(id)) this.#forget(id); // erased, so it needs no room
     }
     void this.#send();
-    const elements = /** @type {readonly any[]} */ (api.getSceneElements());
     this.error = elements.map(({ fileId }) => this.#own.get(fileId)?.reason).find(Boolean);
     const present = api.getFiles();
     const missing = new Set(elements.map(({ fileId }) => fileId).filter((id) => id && !present[id]));
     const known = [...missing].filter((id) => this.#known.has(id));
     if (known.length > 0) api.addFiles(/** @type {any} */ (known.map((id) => this.#known.get(id))));
     for (const id of missing) if (!this.#known.has(id) && stored.has(id)) void this.#fetch(id, stored.get(id));
+  }
+
+  /** The drawing's publishes wait for room. */
+  delayed() {
+    for (const image of this.#own.values()) image.isDoubtful ||= image.state === 'published';
+  }
+
+  #forget(id) {
+    this.#own.delete(id);
+    this.#inDatabase((database) => del([this.#drawing.channel, id], database));
+  }
+
+  /** Sends an own image again if the nodes have its stroke, but not its file. */
+  async #check(id, hash) {
+    const image = this.#own.get(id);
+    if (image.state === 'checking') return;
+    image.state = 'checking';
+    const { client, channel } = this.#drawing;
+    const error = await client.download(channel, hash).then(
+      () => undefined,
+      (reason) => reason,
+    );
+    if (error) Object.assign(image, { state: 'unsent', isLost: true });
+    else this.#forget(id);
+    this.#onNews();
   }
 
   async #fetch(id, hash) {
@@ -166,14 +206,26 @@ export class Images {
     if (this.#isSending) return;
     this.#isSending = true;
     const { client, channel } = this.#drawing;
-    for (const image of [...this.#own.values()].filter(({ state }) => state === 'unsent')) {
+    const unsent = [...this.#own.values()].filter(({ state }) => state === 'unsent');
+    // The smallest first: when one finds no room, the larger ones need not be sent.
+    for (const image of unsent.sort((a, b) => a.file.dataURL.length - b.file.dataURL.length)) {
+      if (this.#isRefused) {
+        image.full ??= this.full;
+        continue;
+      }
       try {
         const hash = await client.upload(channel, blobOf(image.file.dataURL));
+        Object.assign(image, { state: 'published', full: undefined, isLost: false, isDoubtful: false });
         client.publish(channel, { f: { id: image.file.id, hash } });
-        image.state = 'published';
       } catch (error) {
         console.warn('inkmesh: an image cannot be sent:', error);
+        if (error.trouble === 'storage_full') {
+          image.full = { limit: error.limit };
+          this.#isRefused = true;
+          this.#onNews();
+        }
         if (error.code === 'unavailable') continue;
+        image.full = undefined;
         image.state = 'refused';
         image.reason = `An image cannot be stored: ${error.message}`;
         this.#onNews();
@@ -189,13 +241,15 @@ export class Images {
    * @param {string} id The image that waits. A new one restarts the backoff, so it never inherits the long pause of another.
    */
   #tryLater(id) {
-    const pauseMs = this.#delayed.has(id) ? Math.min(2 * this.#retryMs, RETRY_MS_MAX) : RETRY_MS;
+    const most = this.#isRefused ? FULL_RETRY_MS_MAX : RETRY_MS_MAX;
+    const pauseMs = this.#delayed.has(id) ? Math.min(2 * this.#retryMs, most) : RETRY_MS;
     this.#delayed.add(id);
     if (this.#isClosed || (this.#retry && this.#retryMs <= pauseMs)) return;
     this.#retryMs = pauseMs;
     clearTimeout(this.#retry);
     this.#retry = setTimeout(() => {
       this.#retry = undefined;
+      this.#isRefused = false;
       this.#requested.clear();
       for (const id of this.unkept) this.#write(id);
       this.#onNews();

@@ -11,6 +11,9 @@ export function mayWrite(token, channel) {
   return !channels || hasRight(channels, channel, ['write', 'admin']);
 }
 
+/** Whether nodes refuse permanent removals with a token that has these claims. @param {object} claims */
+export const keepsHistory = (claims) => claims['inkmesh_keep_history'] === true;
+
 /**
  * The content of a token, for the page only: nodes check it.
  *

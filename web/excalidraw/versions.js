@@ -12,9 +12,10 @@ export class Versions {
   /** @type {ReturnType<typeof readStrokes> | undefined} The drawing's strokes by meaning. Undefined after a change. */
   #stored;
   /**
-   * By element id. `seen`: the strokes that the version removes.
+   * By element id. `seen`: the strokes that the version removes. `isBare`: it is a deletion that was published without its data. It stays
+   * here while the element has no stroke, because the editor's undo needs the deleted element.
    *
-   * @type {Map<string, {op: number, data: import('./elements.js').ElementData, seen: object[], ack?: object}>}
+   * @type {Map<string, {op: number, data: import('./elements.js').ElementData, seen: object[], ack?: object, isBare?: boolean}>}
    */
   #waiting = new Map();
   /** This person's last choice of a colour. @type {{op: number, color: string, ack?: object} | undefined} */
@@ -45,7 +46,8 @@ export class Versions {
   get stored() {
     if (this.#stored) return this.#stored;
     this.#stored = readStrokes(/** @type {any} */ (this.#drawing.strokes));
-    for (const [id, { data, ack }] of this.#waiting) {
+    for (const [id, { data, ack, isBare }] of this.#waiting) {
+      if (isBare && !this.#stored.elements.has(id)) continue;
       const received = this.#stored.elements.get(id)?.find((stroke) => isSameVersion(stroke.data.e, data.e));
       if (received) this.#onArrived(id, received);
       if (received || this.#isPast(ack)) this.#waiting.delete(id);
@@ -94,11 +96,31 @@ export class Versions {
     const isFirst = last && !last.data.c;
     const data = describe(element, isFirst ? last.data.e.version : known + 1, isFirst ? undefined : before, by);
     if (last) data.c &&= [...new Set([...last.data.c, ...data.c])];
-    const replaced = last?.ack?.seq ? [...seen, last.ack] : seen;
+    const replaced = last?.ack?.seq && !last.isBare ? [...seen, last.ack] : seen;
     const { op } = this.#client.publish(this.#drawing.channel, data, { removes: removesOf(replaced) });
     this.#waiting.set(id, { op, data, seen });
-    if (last) this.#client.cancel(last.op); // only the last version counts
+    if (last && !last.isBare) this.#client.cancel(last.op); // only the last version counts
     return data.e;
+  }
+
+  /** A full drawing takes only removals without data. So the deletions that wait are published as such. */
+  deleteWithoutData() {
+    const { channel } = this.#drawing;
+    const deletions = this.#client.waiting.filter(({ op, data }) => {
+      const waiting = this.#waiting.get(/** @type {any} */ (data)?.e?.id);
+      return waiting?.op === op && waiting.data.e.isDeleted && !waiting.isBare && !('gone' in waiting.data);
+    });
+    for (const { op, data, removes } of deletions) {
+      const waiting = this.#waiting.get(/** @type {any} */ (data).e.id);
+      waiting.isBare = true;
+      const end = (ack = { removed: true }) => {
+        waiting.ack = ack;
+        this.refresh();
+      };
+      if (removes) this.#client.publish(channel, undefined, { removes }).acked.then(end, () => end());
+      else end();
+      this.#client.cancel(op);
+    }
   }
 
   /** Publishes the colour behind the elements. */

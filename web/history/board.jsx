@@ -3,15 +3,15 @@ import { CaptureUpdateAction, Excalidraw, getCommonBounds, getDataURL } from '@e
 import { currentTheme, watchTheme } from '../common/theme.js';
 import { createRoot } from 'react-dom/client';
 import { randomClient } from '../client/identity.js';
+import { elementOf, readStrokes } from '../excalidraw/elements.js';
 import { repairFile } from '../excalidraw/repair.js';
 import { restore } from '../excalidraw/restore.js';
 import { componentOf } from '../excalidraw/undo.js';
-import { bringBack, compareWithToday } from './bring_back.js';
-import { publishGone } from './gone.js';
+import { bringBack, compareWithToday, renameGone } from './bring_back.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { nameOf } from './panel.js';
-import { deletedBy, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
+import { deletedBy, hidingKind, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
 import { showable } from './showable.js';
 
 const TOAST_MS = 6_000;
@@ -60,7 +60,8 @@ class BoardHistory extends HistoryPage {
   #isMarking = false;
 
   constructor(options, api) {
-    super(options, { today: document.querySelectorAll('#board, .page-header'), kindOf });
+    const today = document.querySelectorAll('#board, .page-header');
+    super(options, { today, kindOf: (change) => kindOf(change) ?? hidingKind(change, this.timeline) });
     this.#api = api;
     const filter = (event) => {
       if (!VIEW_KEYS.test(event.code) && event.target !== this.#marks?.canvas) event.stopPropagation();
@@ -152,9 +153,8 @@ class BoardHistory extends HistoryPage {
     const shown = new Map(elements.map((one) => [one.id, one]));
     const touched = new Map();
     for (const { drawn, removed } of step.changes) {
-      for (const { data } of drawn ? [...removed, drawn] : removed) {
-        const { e: one } = data ?? {};
-        if (one?.id && !one.isDeleted) touched.set(one.id, shown.get(one.id) ?? showable(one));
+      for (const one of [...removed, drawn].map(elementOf)) {
+        if (one && !one.isDeleted) touched.set(one.id, shown.get(one.id) ?? showable(one));
       }
     }
     const { texts } = this.options;
@@ -205,6 +205,7 @@ class BoardHistory extends HistoryPage {
     const shapes = wanted.map(restore).filter(Boolean);
     if (shapes.length === 0) return;
     for (const image of missingImages(shapes, this.timeline)) client.publish(channel, { f: image });
+    renameGone(shapes, readStrokes(/** @type {any} */ (this.timeline.at(Infinity))).gone);
     const { elements, ids } = bringBack(api.getSceneElementsIncludingDeleted(), shapes, answer === 'replace');
     const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
     this.close();
@@ -220,13 +221,11 @@ class BoardHistory extends HistoryPage {
     setTimeout(end, TOAST_MS);
   }
 
-  async removeForGood() {
-    const { client, channel, texts } = this.options;
+  removeForGood() {
     const ids = new Set(this.#marks.selected);
-    if (!(await this.panel.ask(texts.removeQuestion, { remove: texts.removeForGood }))) return;
     // Earlier pages see a deleted element that none of them has, so they never remove this stroke.
     const unknown = { id: randomClient(), version: 1, versionNonce: 1, isDeleted: true };
-    publishGone(client, channel, this.timeline.removesForGood(strokesOf(ids, this.timeline)), ids, { e: unknown });
+    return this.remove(ids, (timeline) => strokesOf(ids, timeline), { e: unknown });
   }
 }
 

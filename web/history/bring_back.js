@@ -58,6 +58,18 @@ export function bringBack(scene, shapes, replace) {
   return { elements: inOrder([...today.values()], new Set(shapes)), ids: shapes.map(({ id }) => id) };
 }
 
+/**
+ * Gives new ids to shapes that a `gone` stroke names, because boards would not show them. The history still has them if the author of
+ * that stroke could not remove anything permanently.
+ *
+ * @param {Element[]} shapes They are changed.
+ * @param {Set<string>} gone
+ */
+export function renameGone(shapes, gone) {
+  const ids = new Map(shapes.filter(({ id }) => gone.has(id)).map(({ id }) => [id, randomClient()]));
+  if (ids.size > 0) for (const shape of shapes) renameIds(shape, (id) => ids.get(id) ?? id);
+}
+
 /** Two lists of bound elements as one. An editor has null for none. */
 const joined = (old, present) => [
   ...new Map([...(old ?? []), ...(present ?? [])].map((bound) => [bound.id, bound])).values(),

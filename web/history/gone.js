@@ -1,21 +1,19 @@
 // What is removed for good must not come back with another person's undo, nor from a page that was offline. So a stroke says what is gone:
 // {"gone": ["id1", "id2"]}. It stays in the drawing, and names no content.
-import { splitRemoves } from '../client/number_ranges.js';
 
 const LETTERS_MAX = 20_000; // of the names in a stroke, far below what it may have
 
 /**
- * Deletes strokes for everybody, also from the history, and says so to all pages.
+ * Tells all pages what was removed for good.
  *
  * @param {import('../client/inkmesh_client.js').InkmeshClient} client
  * @param {string} channel
- * @param {import('../client/number_ranges.js').Removes} removes See Timeline.removesForGood().
  * @param {Iterable<string>} names What pages know the deleted things by.
  * @param {object} [more] Further members of the data.
+ * @returns {Promise<unknown>} Settles when nodes have answered.
  */
-export function publishGone(client, channel, removes, names, more = {}) {
-  for (const part of splitRemoves(removes)) client.publish(channel, undefined, { removes: part });
-  for (const gone of parts(names)) client.publish(channel, { ...more, gone });
+export function publishGone(client, channel, names, more = {}) {
+  return Promise.allSettled([...parts(names)].map((gone) => client.publish(channel, { ...more, gone }).acked));
 }
 
 function* parts(names) {

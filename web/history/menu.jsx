@@ -4,11 +4,14 @@ import { Icon } from '../board/icon.jsx';
 
 /** The entry "History" of the board's menu. */
 export function HistoryEntry() {
-  const { client, channel, excalidraw: api, frame, texts, language, readOnly } = useBoard();
+  const { client, channel, drawing, excalidraw: api, frame, texts, language, readOnly } = useBoard();
   if (!client) return null;
   const show = async () => {
     const { openHistory } = await import('./board.jsx');
-    openHistory({ api, client, channel, title: frame.title, texts, language, readOnly, credential: frame.credential });
+    const { title, credential, unsaved, makeRoom } = frame;
+    const { subscription } = drawing;
+    const access = { readOnly, credential, unsaved, makeRoom };
+    openHistory({ api, client, channel, subscription, title, texts, language, ...access });
   };
   return (
     <MainMenu.Item icon={<Icon name="history" />} onSelect={show}>

@@ -1,23 +1,32 @@
+import { withRetries } from '../boards/dialog.js';
+import { atMost } from '../common/at_most.js';
 import { element } from '../common/dom.js';
 import { colorOf } from '../common/look.js';
 import { watchTheme } from '../common/theme.js';
+import { keepsHistory } from '../excalidraw/rights.js';
+import { publishGone } from './gone.js';
 import { readHistory } from './load.js';
 import { Panel } from './panel.js';
+import { Remover, removalOf } from './remover.js';
 import { reveal } from './reveal.js';
 import { readSteps } from './steps.js';
 import { Timeline } from './timeline.js';
 
 const NEWS_MS = 1_000; // how often changes of others reach an open history
+const GONE_MS = 3_000; // how long a removal waits for its announcement, for which a full drawing may have no room yet
 
 /**
  * @typedef {object} PageOptions
- * @property {import('../client/inkmesh_client.js').InkmeshClient} client Its `channel` is open.
+ * @property {import('../client/inkmesh_client.js').InkmeshClient} client
  * @property {string} channel
+ * @property {import('../client/subscription.js').Subscription} subscription That of today's drawing, with presence.
  * @property {string} title Empty if the drawing has none.
  * @property {import('./panel.js').Texts} texts
  * @property {string} language Such as "de-DE".
  * @property {boolean} readOnly The person may only look.
- * @property {import('../common/credential.js').Credential} [credential] With which the page has opened the drawing.
+ * @property {import('../common/credential.js').Credential} credential With which the page has opened the drawing.
+ * @property {() => unknown[]} unsaved The data of this person's strokes that no node has.
+ * @property {() => unknown} [makeRoom] Opens the dialog "Make room", if this person may use it.
  *
  * What a kind of drawing needs besides.
  *
@@ -54,13 +63,15 @@ export class HistoryPage {
    * @param {KindOptions} kind
    */
   constructor(options, { today, kindOf, prepare }) {
-    const { title, texts, language, readOnly, credential } = options;
+    const { title, texts, language, readOnly, credential, makeRoom } = options;
     // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
-    const mayRemove = Boolean(credential?.owner) || !('inkmesh_by' in (credential?.claims ?? {}));
+    const { owner, claims } = credential;
+    const mayRemove = Boolean(owner) || !('inkmesh_by' in claims || keepsHistory(claims));
     this.options = options;
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
-    this.panel = new Panel({ title, texts, language, colorOf: (person) => this.colorOf(person), readOnly, mayRemove });
+    const personColor = (person) => this.colorOf(person);
+    this.panel = new Panel({ title, texts, language, colorOf: personColor, readOnly, mayRemove, makeRoom });
     this.#page = element('div', { className: 'history' }, this.panel.heading, this.picture, this.panel.element);
     this.#page.setAttribute('role', 'dialog');
     this.#page.setAttribute('aria-modal', 'true');
@@ -100,10 +111,32 @@ export class HistoryPage {
     return this.#end.signal.aborted;
   }
 
+  /**
+   * Asks, and then removes shapes or lines permanently.
+   *
+   * @param {Set<string>} names What pages know them by.
+   * @param {Parameters<typeof removalOf>[2]} strokesOf
+   * @param {object} [more] As for publishGone().
+   */
+  async remove(names, strokesOf, more) {
+    const { client, channel, credential, unsaved, texts } = this.options;
+    if (!(await this.panel.ask(`${texts.removeQuestion} ${texts.copiesStay}`, { remove: texts.removeForGood }))) return;
+    const remover = new Remover({ client, channel, unsaved, token: () => credential.strongest() });
+    const announce = () => atMost(GONE_MS, publishGone(client, channel, names, more));
+    const run = removalOf(remover, this.timeline, strokesOf, announce);
+    const end = new AbortController();
+    addEventListener('beforeunload', (event) => event.preventDefault(), { signal: end.signal });
+    // A failure is not shown in the panel, because the person may have closed the history meanwhile.
+    await withRetries(texts, texts.removeForGood, () => {
+      this.panel.progress = undefined;
+      return run().finally(() => (this.panel.progress = 1));
+    });
+    end.abort();
+  }
+
   /** Reads the history, and shows it. */
   async read() {
-    const { client, channel, texts } = this.options;
-    const subscription = client.subscribe(channel);
+    const { client, channel, subscription, texts } = this.options;
     const take = (strokes) => {
       this.timeline.add(strokes);
       this.#news ??= setTimeout(() => this.#update(), NEWS_MS);
@@ -137,7 +170,7 @@ export class HistoryPage {
 
   /** @param {import('./steps.js').Person} person */
   colorOf({ client, user, name }) {
-    const { present } = this.options.client.subscribe(this.options.channel);
+    const { present } = this.options.subscription;
     const isSame = (other) => (user ? other.user === user : name ? other.name === name : other.client === client);
     return colorOf(present.find(isSame) ?? { name });
   }
@@ -183,7 +216,7 @@ export class HistoryPage {
     clearTimeout(this.#news);
     this.#news = undefined;
     if (!this.#isRead || this.isClosed) return;
-    const { present } = this.options.client.subscribe(this.options.channel);
+    const { present } = this.options.subscription;
     const names = new Map(present.map(({ client, name }) => [client, name]));
     const { steps, people } = readSteps(this.timeline.changes, this.#kindOf, names);
     this.#steps = steps;
@@ -214,7 +247,8 @@ export class HistoryPage {
       if (isInside) event.stopPropagation();
       else event.stopImmediatePropagation();
     };
-    const keyOutside = (event) => this.#page.contains(event.target) || key(event, false);
+    const keyOutside = (event) =>
+      this.#page.contains(event.target) || event.target.closest?.('dialog') || key(event, false);
     addEventListener('keydown', keyOutside, true);
     this.#page.addEventListener('keydown', (event) => key(event, true));
     this.ends.push(() => {

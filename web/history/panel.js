@@ -37,8 +37,9 @@ export class Panel extends Emitter {
    * @param {(person: import('./steps.js').Person) => string} options.colorOf A CSS colour.
    * @param {boolean} options.readOnly The person may only look.
    * @param {boolean} [options.mayRemove] Whether to offer "Remove for good".
+   * @param {() => unknown} [options.makeRoom] What "Make room" does. Without it, there is no such button.
    */
-  constructor({ title, texts, language, colorOf, readOnly, mayRemove = true }) {
+  constructor({ title, texts, language, colorOf, readOnly, mayRemove = true, makeRoom }) {
     super();
     this.#texts = texts;
     this.#format = formatsOf(language);
@@ -79,6 +80,7 @@ export class Panel extends Emitter {
     const heading = element('h2', {}, texts.history, ' ', element('bdi', {}, title));
     /** The bar above the drawing. */
     this.heading = element('div', { className: 'history-heading' }, iconOf('history'), heading);
+    if (makeRoom) this.heading.append(element('button', { className: 'control', onclick: makeRoom }, texts.makeRoom));
     this.heading.append(iconButton('close', texts.close, { onclick: () => this.emit('close') }));
     this.element = element('section', { className: 'history-panel' });
     this.element.append(

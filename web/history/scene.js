@@ -1,8 +1,9 @@
 // What the history of a board consists of: elements of Excalidraw.
-import { isElement, join, readStrokes } from '../excalidraw/elements.js';
+import { elementOf, join, readStrokes } from '../excalidraw/elements.js';
 import { showAll } from '../excalidraw/references.js';
 import { repairColor } from '../excalidraw/properties.js';
 import { placeOf, repair } from '../excalidraw/repair.js';
+import { goneIn } from './gone.js';
 
 const PLAIN = '#ffffff';
 
@@ -67,8 +68,8 @@ export function nearOf(elements, [left, top, right, bottom]) {
  */
 export function deletedBy(step, left) {
   const present = new Set(left.map(({ id }) => id));
-  const removed = (step?.changes ?? []).flatMap((change) => change.removed.map(({ data }) => data?.e));
-  const deleted = removed.filter((one) => isElement(one) && !one.isDeleted && !present.has(one.id));
+  const removed = (step?.changes ?? []).flatMap((change) => change.removed.map(elementOf));
+  const deleted = removed.filter((one) => one && !one.isDeleted && !present.has(one.id));
   return [...new Map(deleted.map((one) => [one.id, one])).values()];
 }
 
@@ -95,14 +96,33 @@ export function missingImages(shapes, timeline) {
  * @returns {import('./steps.js').Kind | undefined} Undefined if nobody sees it.
  */
 export function kindOf({ drawn, removed }) {
-  const { e: element, c: names, b: background, gone } = drawn?.data ?? {};
+  const { c: names, b: background, gone } = drawn?.data ?? {};
+  const element = elementOf(drawn);
   if (gone) return undefined; // see gone.js
-  const others = removed.filter(({ data }) => isElement(data?.e) && !data.e.isDeleted);
+  const others = removed.map(elementOf).filter((one) => one && !one.isDeleted);
   if (!drawn) return others.length > 0 ? 'removed' : undefined;
   if (typeof background === 'string') return 'changed';
-  if (!isElement(element)) return undefined;
+  if (!element) return undefined;
   if (element.isDeleted) return 'removed';
   return names || others.length > 0 ? 'changed' : 'drawn';
+}
+
+/** By a timeline's changes: when each element was first drawn. @type {WeakMap<object, Map<string, number>>} */
+const beginnings = new WeakMap();
+
+/**
+ * A stroke that declares elements as gone hides them. If the history still has them, that is a deletion like any other, and needs a step
+ * before which they can be brought back.
+ *
+ * @param {import('./timeline.js').Change} change
+ * @param {import('./timeline.js').Timeline} timeline
+ * @returns {'removed' | undefined}
+ */
+export function hidingKind({ drawn, ts }, { changes }) {
+  const ids = goneIn(drawn?.data);
+  if (ids.length > 0 && !beginnings.has(changes))
+    beginnings.set(changes, new Map(changes.map((one) => [elementOf(one.drawn)?.id, one.ts]).reverse()));
+  return ids.some((id) => beginnings.get(changes).get(id) < ts) ? 'removed' : undefined;
 }
 
 /**
@@ -115,11 +135,11 @@ export function kindOf({ drawn, removed }) {
 export function strokesOf(ids, timeline) {
   const [own, others] = [new Set(), new Set()];
   for (const { drawn } of timeline.changes) {
-    const { id, fileId } = drawn?.data?.e ?? {};
+    const { id, fileId } = elementOf(drawn) ?? {};
     if (fileId) (ids.has(id) ? own : others).add(fileId);
   }
-  return ({ data }) => {
-    const { e: element, f: file } = data ?? {};
-    return ids.has(element?.id) || (own.has(file?.id) && !others.has(file.id));
+  return (stroke) => {
+    const file = stroke.data?.f;
+    return ids.has(elementOf(stroke)?.id) || (own.has(file?.id) && !others.has(file.id));
   };
 }

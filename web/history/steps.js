@@ -76,7 +76,7 @@ export function readSteps(changes, kindOf = kindOfChange, known = new Map()) {
  * @param {Map<string, string>} known
  * @returns {(change: Change) => Person}
  */
-function peopleOf(changes, known) {
+export function peopleOf(changes, known) {
   const names = new Map(known);
   for (const { client, drawn } of changes) {
     const name = authorOf(drawn);

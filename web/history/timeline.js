@@ -144,7 +144,7 @@ export class Timeline {
   }
 
   #calculate() {
-    const removals = [...this.#removals.values()].sort((a, b) => (a.ts ?? -Infinity) - (b.ts ?? -Infinity));
+    const removals = datedGaps([...this.#removals.values()]).sort((a, b) => (a.ts ?? -Infinity) - (b.ts ?? -Infinity));
     this.#expunge(removals);
     const lists = new Map();
     for (const [origin, strokes] of this.#strokes) lists.set(origin, new RemovableList(strokes.values()));
@@ -176,6 +176,26 @@ export class Timeline {
       }
     }
   }
+}
+
+/**
+ * A stroke that was removed permanently leaves its `removes` in a gap, without a time. What it has removed is still in the history, and
+ * would be visible at no time. So such a gap gets the time and the author of the permanent removal.
+ *
+ * @param {Stroke[]} removals
+ * @returns {Stroke[]}
+ */
+function datedGaps(removals) {
+  const permanent = removals
+    .filter(({ ts, removes }) => ts !== undefined && Object.keys(removes).some((name) => EXPUNGED.test(name)))
+    .sort((a, b) => b.ts - a.ts);
+  return removals.map((gap) => {
+    const { origin, seq, first = seq } = gap;
+    const isNamed = ({ removes }) =>
+      removes[`${epochOf(origin)}~expunged`]?.some(([from, to]) => from <= seq && first <= to);
+    const { ts, client, user } = (gap.ts === undefined && permanent.find(isNamed)) || gap;
+    return ts === gap.ts ? gap : { ...gap, ts, client, user };
+  });
 }
 
 /** The strokes of one origin in the order of their numbers. Each is removed once, so many removals of large ranges take little time. */

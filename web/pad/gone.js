@@ -6,31 +6,34 @@ const nameOf = ({ origin, seq }) => `${origin} ${seq}`;
 
 /** The lines that somebody has removed for good. They have the names of their places in the painting order. */
 export class Gone {
-  /** @type {Set<string>} */
-  #names = new Set();
+  /** By name: when the removal was announced. @type {Map<string, number>} */
+  #since = new Map();
 
   /**
-   * Whether a stroke is one of them, which a page has drawn again that did not know it.
+   * Whether a stroke is one of them, which a page has drawn again that did not know it. Earlier strokes do not count: any writer can
+   * announce a removal, also one whose token must keep the history.
    *
-   * @param {{data: any, origin?: string, seq?: number}} stroke
+   * @param {{data: any, ts?: number}} stroke
    */
-  has({ data, origin, seq }) {
-    return this.#names.has(nameOf(placeOf(data) ?? { origin, seq }));
+  has({ data, ts = Infinity }) {
+    const place = placeOf(data);
+    return place !== undefined && ts > this.#since.get(nameOf(place));
   }
 
   /**
    * Undo does not bring them back, and what other pages bring back is deleted again.
    *
    * @param {import('../client/inkmesh.js').Editor} drawing
-   * @param {() => boolean} mayDraw
+   * @param {() => boolean} mayRemove Whether this person may remove strokes permanently.
    */
-  watch(drawing, mayDraw) {
+  watch(drawing, mayRemove) {
     const look = (strokes) => {
-      const names = strokes.flatMap(({ data }) => goneIn(data));
-      for (const name of names) this.#names.add(name);
+      const names = strokes.flatMap(({ data, ts }) => goneIn(data).map((name) => ({ name, ts })));
+      for (const { name, ts } of names) if (!this.#since.has(name)) this.#since.set(name, ts);
       if (names.length > 0) drawing.forget((data) => this.has({ data }));
       const returned = (names.length > 0 ? drawing.strokes : strokes).filter((stroke) => this.has(stroke));
-      if (returned.length > 0 && mayDraw()) this.#remove(drawing, returned);
+      for (const stroke of returned) stroke.ink = undefined; // it may have arrived with the announcement
+      if (returned.length > 0 && mayRemove()) this.#remove(drawing, returned);
     };
     look(drawing.strokes);
     drawing.on('arrived', look);

@@ -1,11 +1,10 @@
 // The history of a drawing on the pad. It reuses the pad's own parts: an old drawing is painted and moved as today's.
 import { Emitter } from '../client/emitter.js';
 import { element } from '../common/dom.js';
-import { publishGone } from '../history/gone.js';
 import { HistoryPage } from '../history/page.js';
 import { nameOf } from '../history/panel.js';
 import { placeOf } from '../history/timeline.js';
-import { around, boxOf, distance } from './ink.js';
+import { around, boxOf, distance, placeOf as namedPlace } from './ink.js';
 import { Picture } from './picture.js';
 import { Pointers } from './pointers.js';
 import { SCALE_MIN, View } from './view.js';
@@ -138,7 +137,7 @@ class PadHistory extends HistoryPage {
   bringBack() {
     const drawing = this.#drawing;
     const isMeant = (stroke) => stroke.ink && (this.#selected.size === 0 || this.#selected.has(placeOf(stroke)));
-    const today = [...drawing.strokes, ...drawing.waiting];
+    const today = [...drawing.strokes, ...drawing.waiting].filter(({ ink }) => ink);
     const lost = [...this.#deletedByStep(today), ...this.timeline.lostSince(this.ts, today)].filter(isMeant);
     const { texts } = this.options;
     if (lost.length === 0) {
@@ -160,12 +159,14 @@ class PadHistory extends HistoryPage {
     return before.filter((stroke) => places.has(placeOf(stroke)) && !then.has(placeOf(stroke)));
   }
 
-  async removeForGood() {
-    const { client, channel, texts } = this.options;
+  removeForGood() {
     const names = new Set(this.#selected);
-    if (!(await this.panel.ask(texts.removeQuestion, { remove: texts.removeForGood }))) return;
-    const isMeant = (stroke) => names.has(placeOf(stroke));
-    publishGone(client, channel, this.timeline.removesForGood(isMeant), names);
+    // The remover's own timeline does not prepare its strokes, so they have no `place`.
+    const isMeant = (stroke) => {
+      const place = namedPlace(stroke.data);
+      return names.has(placeOf(place?.ts < stroke.ts ? place : stroke));
+    };
+    return this.remove(names, () => isMeant);
   }
 }
 

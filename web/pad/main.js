@@ -6,6 +6,7 @@ import { iconButton } from '../common/dom.js';
 import { Frame } from '../common/frame.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
+import { keepsHistory } from '../excalidraw/rights.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
 import { Hand } from './hand.js';
@@ -47,7 +48,10 @@ async function openDrawing(channel, options, author) {
     const place = placeOf(stroke.data);
     if (place?.ts < stroke.ts) stroke.place = place; // nobody can paint over later strokes
   };
-  const restore = (stroke) => ({ ...restored(stroke), by: author() });
+  const restore = (stroke) => {
+    const data = { ...restored(stroke), by: author() };
+    return gone.has({ data }) ? { ...data, at: undefined } : data; // in its old place, nobody would see it
+  };
   drawing = await open(channel, { ...options, presence: true, prepare, restore });
   return { drawing, gone, prepare, restore };
 }
@@ -85,7 +89,7 @@ async function start() {
   boardLink.before(`${texts.hasShapes} `);
   boardLink.after(iconButton('close', texts.close));
   const status = new Status(words, drawing, frame, readOnly);
-  gone.watch(drawing, () => status.mayDraw);
+  gone.watch(drawing, () => status.mayDraw && !keepsHistory(claims));
   const view = new View();
   const tools = new Tools($('tools'));
   const hand = new Hand(drawing, view, () => (status.mayDraw ? tools.chosen : undefined), author);
@@ -106,8 +110,10 @@ async function start() {
   const showHistory = async () => {
     const { openHistory } = await import('./history.js');
     const inWords = { texts: language === 'en' ? { ...texts, ...LINES } : texts, language };
+    const { client, subscription } = drawing;
+    const { title, unsaved, makeRoom } = frame;
     openHistory(
-      { client: drawing.client, channel, credential, title: frame.title, ...inWords, readOnly: !status.mayDraw },
+      { client, channel, subscription, credential, title, unsaved, makeRoom, ...inWords, readOnly: !status.mayDraw },
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
   };

@@ -1,6 +1,6 @@
 const MESSAGE_MS = 6_000;
 const STORAGE_FAILED = 'This browser cannot store your lines. Keep the page open until all are saved.';
-const TROUBLE = { storage_full: 'the node is full', rate_limited: 'slowing down', unavailable: 'the node is busy' };
+const TROUBLE = { rate_limited: 'slowing down', unavailable: 'the node is busy' };
 
 /** Tells the header the state of the drawing, and shows short messages. */
 export class Status {
@@ -75,9 +75,9 @@ export class Status {
   }
 
   #show() {
-    const { client, subscription, strokes } = this.#drawing;
+    const { client, channel, subscription, strokes } = this.#drawing;
     const { elsewhere } = this.#elements;
-    const { waiting, trouble } = client.state;
+    const { waiting, trouble, full } = client.state;
     const connection = this.#connection;
     const reason = client.state.reason ?? (connection === 'refused' ? this.#refusal : TROUBLE[trouble]);
     document.body.classList.toggle('locked', !this.mayDraw);
@@ -88,6 +88,7 @@ export class Status {
       connection,
       reason,
       waiting,
+      full: full.find((one) => one.channel === channel),
       copies: this.#copies,
       readOnly: this.#readOnly,
       isIncomplete,

@@ -43,11 +43,13 @@ _log = logging.getLogger("inkmesh")
 _NOTHING: Any = object()
 _EMPTY_VERSION = "0" * 16  # of a drawing or document without strokes
 _DOCUMENT_KEY = "-doc"
+_LAST_MAX = 10_000  # nodes refuse a higher `last`
+_UNKNOWN_BEFORE = "unknown"  # from a node of 0.5.0 or earlier. None would claim that there are no earlier strokes
 _ROWS_AT_ONCE = 200
 _WORK_SLICE_S = 2  # then the feed has its turn
 _PAUSE_MAX_S = 300
 _AVOID_S = 60  # a node that let a request time out, while others are left
-_STREAM_SILENCE_S = 12  # the shortest timeout of a stream, because nodes send a comment every 8 s
+_STREAM_SILENCE_S = 12  # the shortest timeout of a stream, because nodes send a comment every 4 s, and those of 0.5.0 every 8 s
 _POLL_S = 8  # the longest that a poll lasts
 _POLL_WAIT_S = 1  # a proxy that holds a response back does not pause for so long within it
 _LINE_BYTES_MAX = 2 << 20  # of a stream. The longest lines have a whole cursor
@@ -76,12 +78,14 @@ class Error(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class History:
-    """`strokes` is the log of a drawing, with removals and gaps. After history(last=N) it has only the newest N visible strokes."""
+    """`strokes` is the log of a drawing, with removals and gaps. After history(last=N) it has only the newest N visible strokes,
+    and history(last=N, before=before) reads the earlier ones. `before` is None if there are none."""
 
     strokes: list[dict[str, Any]]
     cursor: dict[str, int]
     version: str
     complete: bool
+    before: str | None = None
 
     def visible(self) -> list[dict[str, Any]]:
         """The strokes that people see, in painting order: without removed and replaced ones, and second copies.
@@ -300,6 +304,10 @@ def _incomplete() -> Error:
     return Error("incomplete", "nodes that may have more do not answer")
 
 
+def _cannot_scroll_back() -> Error:
+    return Error("bad_answer", "a node of release 0.5.0 or earlier has answered, which cannot scroll back: start again after its upgrade")
+
+
 def _is_final(error: Error) -> bool:
     """True if every node would give this answer."""
     return error.code != "bad_answer" and 400 <= error.status < 500 and error.status not in (408, 429)
@@ -471,21 +479,52 @@ class Client:
         return self._nodes.call("POST", f"/channels/{_part(channel)}/strokes", self._retry_s,
                                 body=lambda is_repeat: {**stroke, "retry": is_repeat or op is not None})
 
-    def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, partial: bool = False) -> History:
+    def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, before: str | None = None,
+                partial: bool = False) -> History:
         """All strokes of a drawing, or those after a cursor.
 
         last     only this number of the newest visible strokes, in painting order. A cursor that is not None overrides it
+        before   with `last`: scrolls back from the `before` of an earlier result. The result's `cursor` and `version` are empty
         partial  an incomplete read is no Error"""
         last, partial = _whole("last", last, "a number of strokes"), _flag("partial", partial)
+        _check("before", before is None or before is False or isinstance(before, str), "the `before` of an earlier result")
         if last is None or cursor or isinstance(cursor, dict):  # the cursor of a channel that was empty is {}
+            _check("before", not before, "passed with last, and without a cursor")
             return self._history(channel, cursor or None, partial, self._retry_s)
+        if before == _UNKNOWN_BEFORE:
+            raise _cannot_scroll_back()
+        history = History([], {}, "", True, before) if before else self._newest(channel, last, partial)
+        while len(history.strokes) < last and history.before not in (None, _UNKNOWN_BEFORE):
+            history = self._with_earlier_page(channel, history, last, partial)
+        return history
+
+    def _newest(self, channel: str, last: int, partial: bool) -> History:
+        """The first page of them. A node of 0.5.0 or earlier has no pages, and gives all."""
+        log = None
         try:
-            log = self._history(channel, None, partial, self._retry_s, last)
+            log = self._history(channel, None, partial, self._retry_s, min(last, _LAST_MAX))
         except Error as error:
-            if error.status != 400:  # nodes refuse a `last` above 10,000, and those of 0.4.0 refuse any
+            if error.status != 400:  # nodes of 0.4.0 refuse `last`
                 raise
+        if log and log.before != _UNKNOWN_BEFORE:
+            return log
+        if not log or last > _LAST_MAX:
             log = self._history(channel, None, partial, self._retry_s)
-        return dataclasses.replace(log, strokes=log.visible()[-last:] if last else [])
+        return dataclasses.replace(log, strokes=log.visible()[-last:] if last else [], before=_UNKNOWN_BEFORE)
+
+    def _with_earlier_page(self, channel: str, later: History, last: int, partial: bool) -> History:
+        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+            page = _object_of(response, body)
+            if "before" not in page:  # it has the newest strokes
+                raise _cannot_scroll_back()
+            if not (page["complete"] or partial):
+                raise _incomplete()
+            return page
+
+        target = _target(f"/channels/{_part(channel)}/strokes", last=min(last - len(later.strokes), _LAST_MAX), before=later.before)
+        page = self._nodes.call("GET", target, self._retry_s, read)
+        return dataclasses.replace(later, strokes=page["strokes"] + later.strokes, before=page["before"],
+                                   complete=page["complete"] and later.complete)
 
     def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float, last: int | None = None) -> History:
         def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
@@ -497,12 +536,14 @@ class Client:
             return page
 
         strokes: list[dict[str, Any]] = []
+        before = None if last is None else _UNKNOWN_BEFORE
         while True:
-            page = self._nodes.call("GET", _target(f"/channels/{_part(channel)}/strokes", cursor=cursor, last=last), retry_s, read)
+            target = _target(f"/channels/{_part(channel)}/strokes", cursor=cursor, last=last, plain=None if last is None else 1)
+            page = self._nodes.call("GET", target, retry_s, read)
             strokes += page["strokes"]
             cursor, last = page["cursor"], None
             if not page["more"]:
-                return History(strokes, page["cursor"], page["version"], page["complete"])
+                return History(strokes, page["cursor"], page["version"], page["complete"], page.get("before", before))
 
     def events(self, channel: str, *, cursor: dict[str, int] | None = None, since: datetime.datetime | int | None = None,
                last: int | None = None, live: bool = False, stop: threading.Event | None = None) -> Generator[Event, None, None]:
@@ -544,11 +585,11 @@ class Client:
         return self._nodes.call("GET", f"/documents/{_part(room)}", retry_s, read, headers=headers)
 
     def channels(self, prefix: str = "") -> Iterator[dict[str, Any]]:
-        """All drawings, by name: {id, channel, version, ts}."""
+        """All drawings, by name: {id, channel, version, ts, size}."""
         return self._list("/channels", prefix, self._retry_s)
 
     def documents(self, prefix: str = "") -> Iterator[dict[str, Any]]:
-        """All documents: {id, channel, room, version, ts}. `room` is None for a name that is too long or not UTF-8."""
+        """All documents: {id, channel, room, version, ts, size}. `room` is None for a name that is too long or not UTF-8."""
         return self._list("/documents", prefix, self._retry_s)
 
     def _list(self, path: str, prefix: str, retry_s: float) -> Iterator[dict[str, Any]]:

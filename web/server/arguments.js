@@ -41,6 +41,14 @@ export function refuse(name, expected) {
 /** @param {unknown} value */
 const classOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
 
+/**
+ * Under Jest with jsdom, a Buffer is no instance of the global Uint8Array.
+ *
+ * @param {unknown} value
+ * @returns {value is Uint8Array}
+ */
+export const isBytes = (value) => classOf(value) === 'Uint8Array';
+
 /** @param {any} value */
 const losesContent = (value) => typeof value === 'object' && WITHOUT_JSON.includes(classOf(value)) && value.size !== 0;
 

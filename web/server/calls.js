@@ -1,6 +1,19 @@
 // For each call: its options, and the few fields that it refuses or warns about.
 // An option that is also listed as ignored causes a warning in snake case.
-import { ANY, COUNT, DURATION, FLAG, FUNCTION, NAME, TABLE, TIME, TIMER, refuse, warnOnce } from './arguments.js';
+import {
+  ANY,
+  COUNT,
+  DURATION,
+  FLAG,
+  FUNCTION,
+  NAME,
+  TABLE,
+  TIME,
+  TIMER,
+  isBytes,
+  refuse,
+  warnOnce,
+} from './arguments.js';
 
 /** @typedef {import('./arguments.js').Kind} Kind */
 /** @typedef {import('./arguments.js').Rules} Rules */
@@ -26,7 +39,7 @@ const DEADLINES = ['signal', 'timeout', 'timeoutMs'];
 
 /** @type {Kind} */
 function CERTIFICATES(value, name) {
-  const textOf = (/** @type {any} */ one) => String(one instanceof Uint8Array ? Buffer.from(one) : one);
+  const textOf = (/** @type {any} */ one) => String(isBytes(one) ? Buffer.from(one) : one);
   if (value && ![value].flat().some((one) => textOf(one).includes('-----BEGIN')))
     warnOnce(`${name} has no certificate in PEM: pass the text of the file, not its name`);
   return value;
@@ -34,6 +47,10 @@ function CERTIFICATES(value, name) {
 
 /** @type {Kind} Also as an ETag. Any other version, such as that of the caller's own record, differs from the document's. */
 const VERSION = (value) => /^(?:W\/)?"?(\w+)"?$/.exec(String(value))?.[1];
+
+/** @type {Kind} A time or a stroke in its place would name no page. */
+const POSITION = (value, name) =>
+  typeof value === 'string' || value === false ? value || undefined : refuse(name, 'the `before` of an earlier result');
 
 /** @type {Kind} An empty filter would list everybody. */
 const FILTER = (value, name) => (value === '' ? refuse(name, 'a string that is not empty') : NAME(value, name));
@@ -83,8 +100,8 @@ export const PUBLISH = {
 export const HISTORY = {
   call: 'history()',
   options: { cursor: TABLE, partial: FLAG },
-  ambiguousOptions: { last: COUNT },
-  ambiguous: [...RANGE, 'removed'],
+  ambiguousOptions: { last: COUNT, before: POSITION },
+  ambiguous: ['since', 'until', 'after', 'removed'],
   ignored: [...DEADLINES, 'limit'],
 };
 

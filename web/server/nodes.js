@@ -2,6 +2,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TextDecoder } from 'node:util'; // jsdom has no such global
 
 /** For a node that let a request time out, while others are left. */
 const AVOID_MS = 60_000;

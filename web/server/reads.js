@@ -1,12 +1,12 @@
 // Histories, documents and lists. An incomplete answer counts as a failure of its node.
 import { Drawing } from '../client/drawing.js';
-import { NAME } from './arguments.js';
+import { NAME, refuse } from './arguments.js';
 import { channelPath, withQuery } from './names.js';
 import { CallError, objectOf } from './nodes.js';
 
 /** @typedef {import('./nodes.js').Nodes} Nodes */
 /** @typedef {{origin: string, seq: number, ts: number, client: string, op: number, user?: string, data: any}} Stroke */
-/** @typedef {{cursor?: Record<string, number>, last?: number, partial?: boolean, retryMs: number}} HistoryOptions */
+/** @typedef {{cursor?: Record<string, number>, last?: number, before?: string, partial?: boolean, retryMs: number}} HistoryOptions */
 
 /**
  * @typedef {object} History
@@ -15,6 +15,7 @@ import { CallError, objectOf } from './nodes.js';
  * @property {Record<string, number>} cursor
  * @property {string} version
  * @property {boolean} complete
+ * @property {string | null} [before] With `last`: pass it as `before` to read the earlier strokes. Null: there are none.
  */
 
 /**
@@ -33,8 +34,18 @@ import { CallError, objectOf } from './nodes.js';
  * @property {number} ts Of the last stroke, in microseconds since 1970.
  */
 
+/** Nodes refuse a higher `last`. */
+const LAST_MAX = 10_000;
+/** The `before` from a node of 0.5.0 or earlier. Null would claim that there are no earlier strokes. */
+const UNKNOWN = 'unknown';
+
 const incomplete = () => new CallError('incomplete', 'nodes that may have more do not answer');
 const withoutVersion = () => new CallError('bad_answer', 'the answer has no version: it needs release 0.3.0');
+const cannotScrollBack = () =>
+  new CallError(
+    'bad_answer',
+    'a node of release 0.5.0 or earlier has answered, which cannot scroll back: start again after its upgrade',
+  );
 
 /**
  * @param {Nodes} nodes
@@ -42,15 +53,59 @@ const withoutVersion = () => new CallError('bad_answer', 'the answer has no vers
  * @param {HistoryOptions} options
  * @returns {Promise<History>}
  */
-export async function readHistory(nodes, channel, { last, ...options }) {
-  if (last === undefined || options.cursor) return readLog(nodes, channel, options);
-  const log = await readLog(nodes, channel, { ...options, last }).catch((error) => {
-    // Nodes refuse a `last` above 10,000, and those of 0.4.0 refuse any.
-    if (error instanceof CallError && error.status === 400) return readLog(nodes, channel, options);
+export async function readHistory(nodes, channel, { last, before, ...options }) {
+  if (last === undefined || options.cursor) {
+    if (before) refuse('before', 'passed with last, and without a cursor');
+    return readLog(nodes, channel, options);
+  }
+  if (before === UNKNOWN) throw cannotScrollBack();
+  const history = before
+    ? { strokes: [], cursor: {}, version: '', complete: true, before }
+    : await readNewest(nodes, channel, last, options);
+  while (history.strokes.length < last && history.before && history.before !== UNKNOWN) {
+    const rest = { last: Math.min(last - history.strokes.length, LAST_MAX), before: history.before };
+    const page = await readEarlierPage(nodes, channel, { ...options, ...rest });
+    history.strokes = [...page.strokes, ...history.strokes];
+    history.before = page.before;
+    history.complete &&= page.complete;
+  }
+  return { ...history, visible: () => visibleOf(history.strokes) };
+}
+
+/**
+ * The first page of the newest strokes. A node of 0.5.0 or earlier has no pages, and gives all of them.
+ *
+ * @param {Nodes} nodes
+ * @param {string} channel
+ * @param {number} last
+ * @param {HistoryOptions} options
+ * @returns {Promise<Omit<History, 'visible'>>}
+ */
+async function readNewest(nodes, channel, last, options) {
+  let log = await readLog(nodes, channel, { ...options, last: Math.min(last, LAST_MAX) }).catch((error) => {
+    if (error instanceof CallError && error.status === 400) return undefined; // nodes of 0.4.0 refuse `last`
     throw error;
   });
-  const strokes = last > 0 ? log.visible().slice(-last) : [];
-  return { ...log, strokes, visible: () => visibleOf(strokes) };
+  if (log?.before !== undefined) return log;
+  if (!log || last > LAST_MAX) log = await readLog(nodes, channel, options);
+  return { ...log, strokes: last > 0 ? log.visible().slice(-last) : [], before: UNKNOWN };
+}
+
+/**
+ * @param {Nodes} nodes
+ * @param {string} channel
+ * @param {HistoryOptions} options
+ * @returns {Promise<{strokes: Stroke[], before: string | null, complete: boolean}>}
+ */
+function readEarlierPage(nodes, channel, { last, before, partial, retryMs }) {
+  /** @param {import('./nodes.js').Answer} answer */
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (page.before === undefined) throw cannotScrollBack(); // it has the newest strokes
+    if (!(page.complete || partial)) throw incomplete();
+    return page;
+  };
+  return nodes.call(withQuery(`${channelPath(channel)}/strokes`, { last, before }), { retryMs, read });
 }
 
 /** @param {any[]} strokes @returns {Stroke[]} */
@@ -61,7 +116,7 @@ function visibleOf(strokes) {
 }
 
 /**
- * All pages that the nodes send. With `last`, they can have more strokes than that, and removed ones.
+ * All pages that the nodes send. With `last`, those of 0.5.0 can send more strokes than that, and removed ones.
  *
  * @param {Nodes} nodes
  * @param {string} channel
@@ -79,10 +134,12 @@ async function readLog(nodes, channel, { cursor, last, partial, retryMs }) {
   const strokes = [];
   const visible = () => visibleOf(strokes);
   for (;;) {
-    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor, last }), { retryMs, read });
+    const query = last === undefined ? { cursor } : { last, plain: 1 };
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, query), { retryMs, read });
     strokes.push(...page.strokes);
     [cursor, last] = [page.cursor, undefined];
-    if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
+    const { version, complete, before } = page;
+    if (!page.more) return { strokes, visible, cursor, version, complete, ...(before !== undefined && { before }) };
   }
 }
 

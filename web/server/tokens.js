@@ -1,6 +1,6 @@
 // Signs tokens. One that nodes would refuse is reported here, because otherwise only a user's page would see the error.
 import { createHmac } from 'node:crypto';
-import { TABLE, YEAR_10000_MS, camelCase, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
+import { TABLE, YEAR_10000_MS, camelCase, isBytes, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
 import { TOKEN } from './calls.js';
 
 const TOKEN_BYTES_MAX = 8192;
@@ -18,9 +18,7 @@ const DOUBTFUL = { expiresAt: 'ttlS', maxAge: 'ttlS', subject: 'sub', userId: 's
 
 /** @param {string | Uint8Array} secret @returns {Uint8Array} Without the white space around it. */
 export function keyOfSecret(secret) {
-  const bytes = Buffer.from(
-    secret instanceof Uint8Array ? secret : (secret.trim?.() ?? refuse('secret', 'a string or a Buffer')),
-  );
+  const bytes = Buffer.from(isBytes(secret) ? secret : (secret.trim?.() ?? refuse('secret', 'a string or a Buffer')));
   const key = Buffer.from(bytes.toString('latin1').replace(/^[\t-\r ]+|[\t-\r ]+$/g, ''), 'latin1');
   if (key.length < 32)
     throw new TypeError('the secret must have at least 32 bytes: pass the text of the file, not its name');
@@ -28,7 +26,7 @@ export function keyOfSecret(secret) {
 }
 
 /** @param {unknown} token @returns {string} For the Authorization header. Empty: the call is anonymous. */
-export const bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.from(token) : token || '').trim();
+export const bearerOf = (token) => String(isBytes(token) ? Buffer.from(token) : token || '').trim();
 
 /** Nodes take an empty list too, which is how PHP writes an empty map. @param {unknown} value */
 const isRights = (value) =>

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Adapter } from 'socket.io-adapter';
 import { positionOf } from './offsets.js';
 import { findSession, saveSession } from './sessions.js';
+import { TIMER_MS_MAX } from './settings.js';
 import { EVENT } from './values.js';
 
 const SLOW_MS = 250;
@@ -22,6 +23,7 @@ export class InkmeshAdapter extends Adapter {
   constructor(namespace, member) {
     super(namespace);
     this.#member = member;
+    passFlagsToAllSockets(namespace);
     member.attach(namespace.name, this);
     if (namespace.name === '/' && member.shutdown.isClosed) member.reopen([]);
     this.on('create-room', (room) => member.roomCreated(namespace.name, room));
@@ -103,8 +105,9 @@ export class InkmeshAdapter extends Adapter {
     return [await own, ...others].flat();
   }
 
-  /** For allSockets(). @param {Set<string>} rooms */
-  async sockets(rooms) {
+  /** For allSockets(). @param {Set<string>} rooms @param {BroadcastOptions['flags']} [flags] */
+  async sockets(rooms, flags) {
+    if (flags?.local) return super.sockets(rooms);
     const [own, others] = await Promise.all([super.sockets(rooms), this.#fetchBriefly(rooms)]);
     return new Set([...own, ...others.map(({ id }) => id)]);
   }
@@ -128,12 +131,11 @@ export class InkmeshAdapter extends Adapter {
    * @param {(result: Message['result'], data?: unknown) => void} [answer] For a request.
    * @returns {boolean} False if this release does not know the type.
    */
-  receive({ type, rooms, except, flags, data, request }, answer) {
+  receive({ type, rooms, except, flags, data, request, timeoutMs }, answer) {
     const options = { rooms: new Set(rooms), except: new Set(except), flags: { compress: flags?.compress } };
     const done = (/** @type {unknown} */ value) => answer('done', value);
-    if (type === 'event' && request) {
-      super.broadcastWithAck({ type: EVENT, data }, options, done, (value) => answer('client', value));
-    } else if (type === 'event' && flags?.volatile) this.#deliverVolatile(data, options);
+    if (type === 'event' && request) this.#askClients(data, options, answer, timeoutMs);
+    else if (type === 'event' && flags?.volatile) this.#deliverVolatile(data, options);
     else if (type === 'event') this.#deliver(data, options);
     else if (type === 'join') super.addSockets(options, data);
     else if (type === 'leave') super.delSockets(options, data);
@@ -236,6 +238,30 @@ export class InkmeshAdapter extends Adapter {
     super.broadcast(this.#packetOf(data), options);
   }
 
+  /**
+   * Delivers an event of another server that wants acknowledgements. Socket.IO would keep the callback for a silent client until that
+   * client disconnects, because its timer runs only at the server that asks.
+   *
+   * @param {any[]} data
+   * @param {BroadcastOptions} options
+   * @param {(result: Message['result'], data?: unknown) => void} answer
+   * @param {number} [timeoutMs] How long the other server waits. Servers of 0.3.0 do not say.
+   */
+  #askClients(data, options, answer, timeoutMs = Infinity) {
+    /** @type {{type: number, data: any[], id?: number}} */
+    const packet = { type: EVENT, data };
+    const socketIds = this.#select(options).map(({ id }) => id);
+    let silent = socketIds.length;
+    const acknowledged = (/** @type {unknown} */ value) => {
+      if (--silent === 0) clearTimeout(timer);
+      answer('client', value);
+    };
+    super.broadcastWithAck(packet, options, (clients) => answer('done', clients), acknowledged);
+    const { id: callbackId } = packet;
+    const forget = () => socketIds.forEach((id) => this.nsp.sockets.get(id)?.acks.delete(callbackId));
+    const timer = silent > 0 ? setTimeout(forget, Math.min(Math.max(timeoutMs, 1), TIMER_MS_MAX)).unref() : undefined;
+  }
+
   /** @param {any[]} data @param {BroadcastOptions} options */
   #deliverVolatile(data, options) {
     const packet = this.#packetOf(data);
@@ -259,6 +285,27 @@ export class InkmeshAdapter extends Adapter {
     const listOf = (/** @type {Set<string>} */ set) => (set?.size ? [...set] : undefined);
     return { type, nsp: this.nsp.name, rooms: listOf(rooms), except: listOf(except), data };
   }
+}
+
+/** @type {WeakSet<object>} The prototypes that passFlagsToAllSockets() has changed: one for each copy of Socket.IO in the process. */
+const extendedOperators = new WeakSet();
+
+/**
+ * allSockets() is the only call for which Socket.IO does not tell the adapter about `local`. Every selection, such as `io.in(room).local`
+ * or `socket.local`, is a new operator, so this wraps the method of their prototype. Nothing changes for other adapters.
+ *
+ * @param {import('socket.io').Namespace} namespace
+ */
+function passFlagsToAllSockets(namespace) {
+  const prototype = Object.getPrototypeOf(namespace.local);
+  if (extendedOperators.has(prototype)) return;
+  extendedOperators.add(prototype);
+  const { allSockets } = prototype;
+  prototype.allSockets = function () {
+    return this.adapter instanceof InkmeshAdapter
+      ? this.adapter.sockets(this.rooms, this.flags)
+      : allSockets.call(this);
+  };
 }
 
 const roomsOf = (/** @type {any} */ { id, rooms }) => ({ id, rooms: [...rooms] });

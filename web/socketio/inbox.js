@@ -1,11 +1,12 @@
 import { QUEUE_MAX } from './lines.js';
+import { REMEMBERED_MS } from './reader.js';
 
 /**
  * Signals are faster than strokes. A line from a link begins with the number of durable lines that its sender had written, and waits here
  * for them, so that fetchSockets() sees an earlier socketsJoin(). Durable lines never wait for a link.
  */
 export class Inbox {
-  /** @type {Map<string, {after: number, line: string}[]>} By sender, the longest waiting first. */
+  /** @type {Map<string, {after: number, line: string, heldAt: number}[]>} By sender, the longest waiting first. */
   #held = new Map();
   #length = 0;
   #reader;
@@ -26,7 +27,7 @@ export class Inbox {
   add(from, numbered) {
     const line = numbered.slice(numbered.indexOf(' ') + 1);
     if (!this.#held.has(from)) this.#held.set(from, []);
-    this.#held.get(from).push({ after: parseInt(numbered, 10), line });
+    this.#held.get(from).push({ after: parseInt(numbered, 10), line, heldAt: performance.now() });
     this.#length += line.length;
     this.release(from);
     while (this.#length > QUEUE_MAX) this.#take(this.#held.keys().next().value, Infinity);
@@ -36,6 +37,12 @@ export class Inbox {
   release(from) {
     if (!this.#held.has(from)) return;
     for (const { line } of this.#take(from, this.#reader.linesOf(from) ?? 0)) this.#received(from, line);
+  }
+
+  /** Drops the lines of senders that have long been silent. They died before a node had stored what these lines wait for. */
+  expire() {
+    for (const [from, held] of this.#held)
+      if (performance.now() > held.at(-1).heldAt + REMEMBERED_MS) this.#take(from, Infinity);
   }
 
   /** @param {string} from @param {number} passed */

@@ -26,6 +26,8 @@ export { Emitter } from './emitter.js';
  * @property {string} [channel] The channel of this application. "socket.io" by default.
  * @property {number} [requestsTimeout] How long to wait for other servers, in milliseconds. Then a request leaves out those that
  *     cannot be reached. 5,000 by default.
+ * @property {boolean} [strictRequests] A request fails instead of leaving out a connected server, as with the Redis adapter. False by
+ *     default.
  * @property {number} [retention] How long events stay on the nodes, in milliseconds. By default 5 minutes, or 3 minutes more than
  *     `maxDisconnectionDuration` if that is longer. The longest among the servers of a channel counts.
  * @property {(error: Error) => void} [onError] Gets errors that belong to no call. By default they are written to the console.

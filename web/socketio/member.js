@@ -59,6 +59,7 @@ export class Member {
       },
     });
     this.#inbox = new Inbox(this.#intake.reader, (from, line) => this.#take(from, line));
+    exchange.connection.on('tick', () => this.#inbox.expire());
     this.#requests = new Requests(exchange.servers, {
       isCurrent: () => this.#isCurrent,
       isolated: () => this.#reportIsolation(),
@@ -175,7 +176,9 @@ export class Member {
     };
     const ping = (/** @type {string} */ id) =>
       exchange.sendTo(id, encode({ type: 'sync', request: -request }), after, deadline);
-    this.#requests.open(request, deadline, { ...listener, ask, ping, skipsAbsent });
+    // `sync` is no call of the application, and its caller has no use for a failure.
+    const isStrict = this.settings.isStrict && message.type !== 'sync';
+    this.#requests.open(request, deadline, { ...listener, ask, ping, skipsAbsent, isStrict });
   }
 
   /**
@@ -193,7 +196,7 @@ export class Member {
         if (result === 'done') answers.push(data);
         else if (result === 'failed') error = new Error(`another server cannot answer: ${data}`);
       },
-      end: (missing) => done(missing > 0 ? new Error(`timeout reached: missing ${missing} responses`) : error, answers),
+      end: (missing) => done(missing === 0 ? error : this.#timeoutError(missing), answers),
     };
     this.request(message, listener, deadline);
   }
@@ -205,6 +208,12 @@ export class Member {
         this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers)), deadline),
       );
     return this.#reads.run(encode(message), call);
+  }
+
+  /** @param {number | undefined} missing The number of servers, if they are known. */
+  #timeoutError(missing) {
+    if (missing !== undefined) return new Error(`timeout reached: missing ${missing} responses`);
+    return new Error(`timeout reached: this server has no list of the others: ${this.#exchange.connection.trouble}`);
   }
 
   /** @param {string} nsp @param {string} room It has its first socket at this server. */

@@ -4,14 +4,16 @@
  * @property {(id: string) => void} [ping] Sends it an empty request with the negated number, which it answers after it has got this one.
  * @property {(result: string, data: any) => number | void} answer Gets one answer of each server, and the acknowledgements of their
  *     clients. For a server's answer, it returns how many of these follow.
- * @property {(missing: number) => void} end Gets the number of servers that can be reached, but whose listener or clients have not
- *     acknowledged in time.
+ * @property {(missing: number | undefined) => void} end Gets the number of servers that make the request fail, so 0 for a success.
+ *     Undefined if a strict request fails because the servers are unknown.
+ * @property {boolean} [isStrict] It fails instead of leaving out a connected server.
  * @property {boolean} [skipsAbsent] It does not wait for servers that may be changing their node.
  *
  * @typedef {object} Request
  * @property {Listener} listener
  * @property {NodeJS.Timeout[]} timers
  * @property {boolean} isLate Its time is nearly over.
+ * @property {string[]} counted Of a strict request: the servers that were connected at its start. It awaits them even if they vanish.
  * @property {Set<string>} asked
  * @property {Set<string>} answered
  * @property {Set<string>} pinged Those that have answered the ping.
@@ -20,6 +22,7 @@
  */
 
 const PING_MS = 1_000; // before the limit. A node that fails after the ping makes a server look silent
+const COUNT_MS = 100; // after the start. By then, presence no longer lists a server that had died or closed before the request
 
 /** When to stop waiting: before the timer of Socket.IO, also if the event loop is somewhat late. @param {number} limitMs */
 export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 300));
@@ -30,6 +33,8 @@ export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 
  *
  * A server that can be reached, but whose listener or clients are silent, makes the request fail. A ping near the limit tells them apart.
  * A server that has lost some of the time to a failover is left out instead, because its acknowledgements might have come in time.
+ *
+ * A strict request follows the Redis adapter instead: it counts the connected servers, and fails at its limit unless all have answered.
  */
 export class Requests {
   /** How many have used up their time. */
@@ -71,11 +76,18 @@ export class Requests {
     const ping = () => {
       for (const id of this.#incomplete(request)) listener.ping?.(id);
     };
-    const pingMs = Math.max(limitMs / 2, limitMs - PING_MS);
-    const timers = [setTimeout(ping, pingMs).unref(), setTimeout(hurry, cutoffOf(limitMs)).unref()];
+    const count = () => (request.counted = this.#servers.listed);
+    const fail = () => {
+      ++this.timeouts;
+      this.#end(number);
+    };
+    const after = (/** @type {number} */ ms, /** @type {() => void} */ run) => setTimeout(run, ms).unref();
+    const timers = listener.isStrict
+      ? [after(COUNT_MS, count), after(Math.ceil(limitMs), fail)]
+      : [after(Math.max(limitMs / 2, limitMs - PING_MS), ping), after(cutoffOf(limitMs), hurry)];
     const [asked, answered, pinged, delayed] = [new Set(), new Set(), new Set(), new Set()];
     /** @type {Request} */
-    const request = { listener, timers, isLate: false, asked, answered, pinged, delayed, owed: new Map() };
+    const request = { listener, timers, isLate: false, counted: [], asked, answered, pinged, delayed, owed: new Map() };
     this.#open.set(number, request);
     if (this.#awaited(request).length === 0) queueMicrotask(() => this.check([number]));
   }
@@ -108,20 +120,21 @@ export class Requests {
   }
 
   /** @param {Request} request @returns {string[]} The servers whose answer is incomplete. */
-  #incomplete({ answered, owed }) {
-    return this.#servers.ids.filter((id) => !answered.has(id) || owed.get(id) > 0);
+  #incomplete({ counted, answered, owed }) {
+    return [...new Set([...this.#servers.ids, ...counted])].filter((id) => !answered.has(id) || owed.get(id) > 0);
   }
 
   /** Also asks the servers that are new. @param {Request} request @returns {string[]} */
   #awaited(request) {
-    const { listener, isLate, asked, answered, pinged, delayed } = request;
+    const { listener, isLate, counted, asked, answered, pinged, delayed } = request;
     const ids = this.#incomplete(request);
     if (isLate) return ids.filter((id) => pinged.has(id) && !delayed.has(id));
     for (const id of ids) {
       if (!asked.has(id) && !answered.has(id)) listener.ask?.(id);
       asked.add(id);
     }
-    return listener.skipsAbsent ? ids.filter((id) => this.#servers.get(id).absentMs === undefined) : ids;
+    if (!listener.skipsAbsent) return ids;
+    return ids.filter((id) => counted.includes(id) || this.#servers.get(id).absentMs === undefined);
   }
 
   /** @param {number} number */
@@ -131,9 +144,11 @@ export class Requests {
     this.#open.delete(number);
     request.timers.forEach(clearTimeout);
     for (const id of this.#incomplete(request)) if (!missing.includes(id)) this.#servers.leftOut(id);
-    if (!this.#host.isCurrent()) this.#host.isolated();
+    const { isStrict } = request.listener;
+    const isCurrent = this.#host.isCurrent();
+    if (!isCurrent && !isStrict) this.#host.isolated();
     try {
-      request.listener.end(missing.length);
+      request.listener.end(!isCurrent && isStrict ? undefined : missing.length);
     } catch (error) {
       this.#host.failed(error);
     }

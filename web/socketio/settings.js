@@ -3,7 +3,8 @@ import { checkChannel } from '../client/errors.js';
 /** How far the clocks of servers and nodes may differ. */
 export const CLOCK_ERROR_MS = 60_000;
 const RETENTION_MS = 300_000;
-const TIMER_MS_MAX = 2 ** 31 - 1;
+/** The longest delay that setTimeout() takes. */
+export const TIMER_MS_MAX = 2 ** 31 - 1;
 /** With these options the Redis adapters keep applications apart. Ignoring one would send its events to the clients of another. */
 const PREFIXES = ['key', 'channelPrefix', 'streamName'];
 /** @type {Set<string>} */
@@ -14,6 +15,7 @@ const ignored = new Set();
  * @property {Pick<import('./index.js').Options, 'discover' | 'urls' | 'stay' | 'token'>} connection
  * @property {string} channel
  * @property {number} timeoutMs
+ * @property {boolean} isStrict The option `strictRequests`.
  * @property {number} retentionMs
  * @property {number | undefined} disconnectionMs How long a session can be recovered. Undefined without recovery.
  * @property {(text: string, cause?: unknown) => void} report Tells the application of an error.
@@ -32,6 +34,7 @@ export function settingsOf(options, disconnectionMs) {
     token,
     channel,
     requestsTimeout,
+    strictRequests = false,
     retention = Math.max(RETENTION_MS, (disconnectionMs ?? 0) + 3 * CLOCK_ERROR_MS),
     onError = (/** @type {Error} */ error) => console.error(error.message),
     ...others
@@ -44,6 +47,8 @@ export function settingsOf(options, disconnectionMs) {
     );
   }
   if (typeof onError !== 'function') throw new TypeError('inkmesh-socketio: onError must be a function');
+  if (typeof strictRequests !== 'boolean')
+    throw new TypeError('inkmesh-socketio: strictRequests must be true or false');
   for (const [name, value] of Object.entries(others)) {
     if (PREFIXES.includes(name) && channel === undefined && value && value !== 'socket.io')
       throw new TypeError(`inkmesh-socketio: there is no option \`${name}\`. \`channel\` keeps applications apart`);
@@ -56,6 +61,7 @@ export function settingsOf(options, disconnectionMs) {
     connection: { discover, urls, stay, token },
     channel: checkChannel(channel === undefined ? 'socket.io' : channel),
     timeoutMs: checkDuration('requestsTimeout', requestsTimeout || 5_000, 1),
+    isStrict: strictRequests,
     retentionMs: checkDuration('retention', retention, leastRetention),
     disconnectionMs,
     report(text, cause) {

@@ -253,3 +253,22 @@ test('many removals take little space in a copy', () => {
   }
   assert.deepEqual(drawing.content, [{ removes: { a: [[1, 2_000]] } }]);
 });
+
+test('an unproven removal takes the strokes up to its time, whichever arrives first, and no later ones', () => {
+  const strokes = [stroke(10, 'ws1~5k2m9x1q', 1), stroke(20, 'ws1~5k2m9x1q', 2), stroke(21, 'ws1~5k2m9x1q', 3)];
+  strokes.push(stroke(15, 'ws2~h80c3jzt', 2));
+  const removes = { '5k2m9x1q-20~unproven': [[2, 1_000]], 'h80c3jzt-120000021~unproven': [[1, 1_000]] };
+  const removal = { origin: 'ws3~00000001', seq: 1, ts: 20, removes }; // no node has written its second name
+  for (const parts of [
+    [strokes, [removal]],
+    [[removal], strokes],
+  ]) {
+    const [drawing, reloaded] = [new Drawing(), new Drawing()];
+    drawing.add(parts[0]);
+    reloaded.add(drawing.content);
+    for (const one of [drawing, reloaded]) {
+      one.add(parts[1]);
+      assert.deepEqual(ids(one), ['10 ws1~5k2m9x1q 1', '15 ws2~h80c3jzt 2', '21 ws1~5k2m9x1q 3']);
+    }
+  }
+});

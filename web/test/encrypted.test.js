@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, webcrypto as crypto } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { InkmeshClient, open } from '../client/inkmesh.js';
+import { Editor, InkmeshClient, open } from '../client/inkmesh.js';
 import { encrypted, newKey } from '../encrypted/index.js';
 import { readKey } from '../encrypted/key.js';
 import { Sealer } from '../encrypted/sealer.js';
@@ -125,6 +125,30 @@ test('two people with different keys on an empty board: both are told, also afte
   await until('she sees bob', () => again.unread.otherKey === false);
   assert.deepEqual([again.unread.sealed, eve.unread.wrongKey], [1, true]);
   for (const { drawing } of [again, bob, eve]) drawing.client.close();
+});
+
+test('Editors share an encrypted client, and each unreadable stroke counts until it is removed from its own channel', async () => {
+  const plain = (channel, op, more) => cluster.append(channel, { origin: 'bot~1', client: 'bot', op, ...more });
+  const ann = await person('drawing_shared', await newKey({ crypto }));
+  const { client } = ann.drawing;
+  ann.drawing.draw(SECRET);
+  for (const channel of ['drawing_shared', 'drawing_beside']) plain(channel, 1, { data: 'plain' });
+  await until('it is stored', () => ann.drawing.strokes.length === 1);
+  const [second, beside] = ['drawing_shared', 'drawing_beside'].map((channel) => new Editor(client, channel));
+  await Promise.all([second, beside].map(({ subscription }) => subscription.once('live')));
+  assert.deepEqual([dataOf(second), ann.unread.plain], [[SECRET], 2]);
+  plain('drawing_shared', 2, { removes: { 'bot~1': [[1, 1]] } });
+  await until('the removal', () => second.subscription.cursor['bot~1'] === 2);
+  const report = ann.unread;
+  assert.equal(report.plain, 1);
+  ann.drawing.close();
+  const third = new Editor(client, 'drawing_shared');
+  await third.subscription.once('live');
+  assert.equal(ann.unread, report, 'the replay does not count the removed stroke again');
+  second.draw('more');
+  await until('it has arrived', () => third.strokes.length === 2);
+  assert.doesNotMatch(JSON.stringify(cluster.channel('drawing_shared').strokes), /secret|more/);
+  client.close();
 });
 
 /** A client with this layer, in a simulated network. */

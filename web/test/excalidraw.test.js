@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describe, join, readStrokes, removesOf, shortenLine } from '../excalidraw/elements.js';
+import { describe, isSameVersion, join, readStrokes, removesOf, shortenLine } from '../excalidraw/elements.js';
 import { LiveElements, LiveSender } from '../excalidraw/live.js';
+import { isStandIn, repair } from '../excalidraw/repair.js';
 import { keepElements } from '../excalidraw/undo.js';
+import { kindOf, sceneOf, strokesOf } from '../history/scene.js';
 
 const box = (changes = {}) => ({
   id: 'box',
@@ -70,10 +72,34 @@ test('the newest of a deletion and a change counts, and a deleted element keeps 
 });
 
 test('strokes of other applications are counted, and broken ones do no harm', () => {
-  const strokes = [null, 5, 'x', { e: { id: 1 } }, { e: { id: 'a', version: 1 } }, { t: 'pen' }, { f: { id: 'f' } }];
+  const strokes = [null, 5, 'x', { e: 5 }, { e: [] }, { e: { version: 1 } }, { t: 'pen' }, { f: { id: 'f' } }];
   const good = [{ data: { e: box({ version: 1 }) } }, { data: { f: { id: 'file', hash: 'abc' } } }];
   const { elements, files, others } = readStrokes([...strokes.map((data) => ({ data })), ...good]);
   assert.deepEqual([[...elements.keys()], [...files], others], [['box'], [['file', 'abc']], strokes.length]);
+});
+
+test('an element is shown, also in the history, whichever of its id, type and versions is missing or invalid', () => {
+  for (const name of ['id', 'type', 'version', 'versionNonce']) {
+    for (const value of [undefined, null, '', '2', 7, 1.5, true, ['rectangle'], { toString: 1 }]) {
+      const stroke = { client: 'bot', op: 1, ts: 5, data: { e: box({ version: 1, [name]: value }) } };
+      const before = JSON.stringify(stroke);
+      const { elements } = sceneOf([stroke]);
+      assert.deepEqual(elements.map(repair).map(isStandIn), [name === 'type'], before);
+      assert.equal(kindOf({ drawn: stroke, removed: [] }), 'drawn', before);
+      assert.ok(strokesOf(new Set([elements[0].id]), { changes: [] })(stroke), 'it can be removed permanently');
+      assert.equal(sceneOf([stroke]).elements[0], elements[0]);
+      assert.equal(JSON.stringify(stroke), before);
+    }
+  }
+});
+
+test("of a program's elements without versions, the latest counts; those without ids are different ones", () => {
+  const posted = (op, e) => ({ client: 'bot', op, ts: op, data: { e: { type: 'ellipse', x: op, ...e } } });
+  const [first, second] = [posted(1, { id: 4 }), posted(2, { id: '4' })];
+  const [[before], [after]] = [[first], [second, first]].map((strokes) => sceneOf(strokes).elements);
+  assert.deepEqual([after.x, isSameVersion(before, after)], [2, false]);
+  assert.deepEqual(sceneOf([first, posted(3, { id: 4, type: undefined, isDeleted: true })]).elements, []);
+  assert.equal(sceneOf([posted(1), posted(2)]).elements.length, 2);
 });
 
 test('versions whose list of changes makes no sense count as whole elements', () => {

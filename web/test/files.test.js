@@ -38,6 +38,19 @@ test('a file is read from another node when one is dead or busy', async () => {
   client.close();
 });
 
+test('an upload without room names the cause, and tries other nodes only if a store is full', async () => {
+  for (const [limit, nodes] of [
+    [65_536, 1],
+    [undefined, URLS.length],
+  ]) {
+    const { client, requests } = await open(() => json(507, { code: 'storage_full', message: 'full', limit }));
+    const error = await client.upload('drawing_a', new Blob(['photo'])).catch((reason) => reason);
+    assert.deepEqual([error.code, error.trouble, error.limit], ['unavailable', 'storage_full', limit]);
+    assert.equal(requests.length, nodes);
+    client.close();
+  }
+});
+
 test('while a file is sent, answers of the node may take 6 s', async () => {
   let stored;
   const { client, clock, network } = await open(() => new Promise((resolve) => (stored = resolve)));
@@ -129,6 +142,33 @@ test('a history with removed strokes asks for them on each page, also after a cu
     asked,
     [5, 6].map((seq) => ({ cursor: `{"a":${seq}}`, removed: '1' })),
   );
+  client.close();
+});
+
+test('page() fills its number from short pages, past nodes that are dead or ignore `before`', async () => {
+  const answers = [
+    () => json(200, { strokes: [4], before: 'c', complete: true, cursor: { a: 4 } }),
+    () => Promise.reject(new TypeError('Failed to fetch')),
+    () => json(200, { strokes: [], before: 'b', complete: false }),
+    () => json(200, { strokes: [3, 4], complete: true }),
+    () => json(200, { strokes: [2, 3], before: 'a', complete: true }),
+    () => json(200, { strokes: [1], before: null, complete: true }),
+  ];
+  const { client, requests } = await open(() => answers.shift()());
+  const newest = await client.page('chat', { last: 3 });
+  assert.deepEqual(newest, { strokes: [2, 3, 4], before: 'a', complete: false, cursor: { a: 4 } });
+  assert.deepEqual(await client.page('chat', { last: 3, before: 'a' }), { strokes: [1], before: null, complete: true });
+  assert.deepEqual(
+    [...new Set(requests.map(({ url }) => new URL(url).search))],
+    ['?last=3&plain=1', '?last=2&before=c', '?last=2&before=b', '?last=3&before=a'],
+  );
+  client.close();
+});
+
+test('a call that asks for earlier strokes never returns the newest ones', async () => {
+  const { client } = await open(() => json(200, { strokes: [4], cursor: { a: 4 }, more: false, complete: true }));
+  await assert.rejects(client.page('chat', { last: 1, before: 'a' }), { code: 'unavailable', message: /release 1\.0/ });
+  await assert.rejects(client.history('chat', /** @type {any} */ ({ last: 1, before: 'a' })).next(), /page\(\)/);
   client.close();
 });
 

@@ -20,11 +20,17 @@ test('the next release also has the parts of pages and the npm packages of this 
   await writeFile(path.join(first, 'assets/main-AAAA.js'), 'its script');
   await writeFile(path.join(first, 'inkmesh-client-1.0.0.tgz'), Buffer.from([31, 139, 0, 255]));
   await symlink('inkmesh-client-1.0.0.tgz', path.join(first, 'inkmesh-client.tgz'));
+  await writeFile(path.join(first, 'inkmesh-socketio-1.0.0-dev-5f3a9c1e.tgz'), 'released with a hash');
   execFileSync(process.execPath, [script, first]);
 
   const { addReleased, filesBelow } = await import(pathToFileURL(script).href);
   await addReleased(next);
-  assert.deepEqual((await filesBelow(next)).sort(), ['assets/main-AAAA.js', 'inkmesh-client-1.0.0.tgz']);
+  assert.deepEqual((await filesBelow(next)).sort(), [
+    'assets/main-AAAA.js',
+    'inkmesh-client-1.0.0.tgz',
+    'inkmesh-socketio-1.0.0-dev-5f3a9c1e.tgz',
+  ]);
+  assert.equal(await readFile(path.join(next, 'inkmesh-socketio-1.0.0.tgz'), 'utf8'), 'released with a hash');
   assert.equal(await readFile(path.join(next, 'assets/main-AAAA.js'), 'utf8'), 'its script');
   assert.deepEqual(await readFile(path.join(next, 'inkmesh-client-1.0.0.tgz')), Buffer.from([31, 139, 0, 255]));
 });

@@ -5,6 +5,7 @@ import { planCopy } from '../boards/copy_plan.js';
 import { idOf, placesOfDrawing, withPin, withTitle } from '../boards/entries.js';
 import { CHANGED_MS_MIN, TOMBSTONES_MAX, synchronize } from '../boards/list_merge.js';
 import { Drawing } from '../client/drawing.js';
+import { Timeline } from '../history/timeline.js';
 
 const PREFIX = '0123456789abcdef-';
 const entryOf = (name, more) => ({ kind: 'board', name: PREFIX + name, addedAt: 1, ...more });
@@ -168,6 +169,26 @@ test('junk in the list is ignored or cleaned, and stays', async () => {
     }),
   ]);
   assert.equal(nodes.history.length, junk.length + 1);
+});
+
+test('a deletion removes all titles of the drawing permanently, also after an interruption', async () => {
+  const nodes = new Nodes();
+  const device = new Device(nodes, entryOf('a', { title: 'SECRET' }), entryOf('b', { title: 'Kept' }));
+  await device.sync();
+  device.put(withTitle(device.shown[0], 'SECRET 2'));
+  await device.sync();
+  device.delete(entryOf('a'));
+  const { length } = nodes.history;
+  nodes.delay = async () => assert.equal(nodes.history.length, length, 'offline');
+  await assert.rejects(device.sync(), /offline/);
+  nodes.delay = async () => {};
+  await device.sync();
+  const timeline = new Timeline();
+  timeline.add(nodes.history);
+  assert.deepEqual(
+    timeline.changes.flatMap(({ drawn }) => drawn?.data.title ?? []),
+    ['Kept'],
+  );
 });
 
 test('tombstones are bounded, and a device that has missed one does not bring its board back', async (t) => {

@@ -19,8 +19,8 @@ async function publishing(options) {
       all.network.last.take({ type: 'ack', id, channel, origin: 'ws1~aaaaaaaa', seq: 1, ts: 1, copies: 2, ...more });
       await settle();
     },
-    async error(message, code, retryMs) {
-      all.network.last.take({ type: 'error', id: message.id, code, message: 'no', retry_ms: retryMs });
+    async error(message, code, retryMs, limit) {
+      all.network.last.take({ type: 'error', id: message.id, code, message: 'no', retry_ms: retryMs, limit });
       await settle();
     },
     async reconnect() {
@@ -111,7 +111,7 @@ test('at most 512 KiB are outstanding', async () => {
   assert.ok(node.published.length < 12, `${node.published.length} outstanding`);
 });
 
-for (const code of ['rate_limited', 'unavailable', 'storage_full']) {
+for (const code of ['rate_limited', 'unavailable']) {
   test(`${code}: all publishes wait for retry_ms, then are sent`, async () => {
     const { client, clock, node } = await publishing();
     client.publish(CHANNEL, 1);
@@ -132,6 +132,41 @@ for (const code of ['rate_limited', 'unavailable', 'storage_full']) {
     assert.equal(client.state.trouble, undefined);
   });
 }
+
+for (const [what, limit] of [
+  ['store', undefined],
+  ['drawing', 65_536],
+]) {
+  test(`in a full ${what}, additions wait in their order for the first one, and removals pass them`, async () => {
+    const { client, clock, node } = await publishing();
+    const sent = (from) => node.published.slice(from).map(({ op }) => op);
+    client.publish(CHANNEL, 1);
+    await node.error(node.published[0], 'storage_full', 1_000, limit);
+    assert.deepEqual([client.state.trouble, client.state.full], ['storage_full', [{ channel: CHANNEL, limit }]]);
+    for (let i = 0; i < 100; ++i) client.publish(CHANNEL, 'more than may be outstanding');
+    const { op: removal } = client.publish(CHANNEL, undefined, { removes: { 'ws1~aaaaaaaa': [[1, 1]] } });
+    await clock.advance(990);
+    assert.deepEqual(sent(1), limit ? [removal] : []);
+    await clock.advance(300);
+    assert.deepEqual(sent(1).sort(), [1, removal]);
+    await node.ack(node.published.findLast(({ op }) => op === 1));
+    assert.deepEqual([client.state.full, sent(3).slice(0, 3)], [[], [2, 3, 4]]);
+  });
+}
+
+test('a full drawing delays no other channel, changes no node, and drops a cancelled addition', async () => {
+  const { client, clock, node, network } = await publishing();
+  const { op } = client.publish(CHANNEL, 1);
+  for (let i = 0; i < 10; ++i) {
+    await clock.advance(1_000);
+    await node.error(node.published.at(-1), 'storage_full', 1_000, 65_536);
+  }
+  assert.equal(network.attempts.length, 1);
+  client.publish('drawing_b', 1);
+  assert.equal(node.published.at(-1).channel, 'drawing_b');
+  client.cancel(op);
+  assert.deepEqual([client.state.waiting, client.state.full], [1, []]);
+});
 
 test('a node that accepts nothing is exchanged for another, with growing intervals', async () => {
   const { client, clock, node, network } = await publishing();

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { Decoder, Encoder } from 'socket.io-parser';
 import { decode, encode } from '../socketio/codec.js';
 import { Expiry } from '../socketio/expiry.js';
+import { Inbox } from '../socketio/inbox.js';
 import { LineQueue } from '../socketio/lines.js';
 import { Links } from '../socketio/links.js';
 import { positionOf } from '../socketio/offsets.js';
@@ -160,6 +161,52 @@ test('before its limit, a request leaves out the servers that it cannot reach, a
     assert.deepEqual([performance.now(), server.got], [endsAtMs, result], `${steps} ${answersPing}`);
     t.mock.restoreAll();
   }
+});
+
+test('a strict request fails for each server that was connected, and without a list of servers', (t) => {
+  const start = ({ runTimer }) => runTimer();
+  const answers = ({ requests }) => requests.answered(A, { request: 1, result: 'done' });
+  const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
+  const losesNode = ({ host }) => (host.isCurrent = () => false);
+  const vanishes = ({ list }) => list();
+  const closes = ({ servers, list }) => (servers.setClosed(A, true), list());
+  const isGivenUp = ({ servers, requests }) => (servers.tick(1_000, true), requests.check());
+  for (const [steps, endsAtMs, missing] of [
+    [[start], 2_000, 1],
+    [[start, answers], 100, 0],
+    [[start, hasClients], 2_000, 1],
+    [[start, vanishes, isGivenUp], 2_000, 1],
+    [[start, closes], 2_000, 1],
+    [[vanishes, start], 2_000, 1],
+    [[vanishes, start, isGivenUp], 100, 0],
+    [[closes], 0, 0],
+    [[losesNode, answers], 2_000, undefined],
+  ]) {
+    const server = requesting(t);
+    const ends = [];
+    server.list(A);
+    server.open({ isStrict: true, answer: (_, clients) => clients, end: (count) => ends.push(count) });
+    for (const step of steps) step(server);
+    while (server.requests.size > 0) server.runTimer();
+    assert.deepEqual([performance.now(), ends], [endsAtMs, [missing]], steps.map(({ name }) => name).join());
+    t.mock.restoreAll();
+  }
+});
+
+test('requests that wait for the strokes of a dead server are dropped', (t) => {
+  let now = 0;
+  t.mock.method(performance, 'now', () => now);
+  let lines = 0;
+  const got = [];
+  const inbox = new Inbox({ linesOf: () => lines }, (_, line) => got.push(line));
+  inbox.add(A, Inbox.numbered(1, 'old'));
+  now = 2 * MINUTE;
+  inbox.add(B, Inbox.numbered(1, 'recent'));
+  now = 11 * MINUTE;
+  inbox.expire();
+  lines = 1;
+  for (const from of [A, B]) inbox.release(from);
+  assert.deepEqual(got, ['recent']);
 });
 
 test('a request for a socket of this server does not wait for a server that has vanished', async (t) => {
@@ -441,6 +488,7 @@ test('wrong options are named', () => {
   assert.throws(() => settingsOf({ discover, channel: 'a b' }), /bad_channel/);
   assert.throws(() => settingsOf({ discover, requestsTimeout: '5s' }), /requestsTimeout is 5s; expected 1 to/);
   assert.throws(() => settingsOf({ discover, retention: 3 * MINUTE }, 2 * MINUTE), /retention .* expected 240000/);
+  assert.throws(() => settingsOf({ discover, strictRequests: 'false' }), /strictRequests must be true or false/);
   assert.equal(settingsOf({ discover }, 60 * MINUTE).retentionMs, 63 * MINUTE);
 });
 

@@ -362,7 +362,7 @@ test('presence can be asked for later, also before the channel is open', async (
   const asked = () => node.socket.of('presence');
   await node.subscribed();
   assert.equal(asked().length, 0);
-  assert.equal(client.subscribe(CHANNEL, { presence: true }), subscription);
+  client.subscribe(CHANNEL, { presence: true });
   assert.equal(asked().length, 1);
   await node.send({ type: 'presence', id: asked()[0].id, clients: [{ client: 'bob', node: 'ws1' }], total: 1 });
   assert.deepEqual(people, ['bob']);

@@ -9,6 +9,7 @@ import * as Y from 'yjs';
 import { textDatabase } from '../boards/entries.js';
 import { linkTo } from '../boards/links.js';
 import { homeAddress } from '../common/address.js';
+import { atMost } from '../common/at_most.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
 import { Popup } from '../common/popup.js';
@@ -52,10 +53,7 @@ route.learnedAuth = (hasAuth) => (frame.links.areTokensIgnored = !hasAuth);
 
 const doc = new Y.Doc();
 const database = textDatabase(room, credential.user);
-const [copy, before] = await Promise.all([
-  openCopy(database, doc),
-  Promise.race([frame.visit.before, new Promise((resolve) => setTimeout(resolve, 3_000))]),
-]);
+const [copy, before] = await Promise.all([openCopy(database, doc), atMost(3_000, frame.visit.before)]);
 const { token } = credential;
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
 route.follow(provider);
@@ -142,10 +140,12 @@ frame.on('goTo', ({ name }) => {
 });
 
 // Updates of Yjs have no time, so writers note it in the document.
-doc.on('update', (_, origin) => {
+doc.on('update', (_, origin, __, { beforeState, afterState }) => {
   const [now, noted] = [Date.now(), Number(facts.get('changedAt')) || 0];
   const isOwn = origin !== provider && origin !== copy;
-  if (isOwn && Math.abs(now - noted) > CHANGED_AT_MS) queueMicrotask(() => facts.set('changedAt', now));
+  // A full text takes deletions, but would refuse the note, and all edits after it.
+  const hasAdded = afterState.get(doc.clientID) !== beforeState.get(doc.clientID);
+  if (isOwn && hasAdded && Math.abs(now - noted) > CHANGED_AT_MS) queueMicrotask(() => facts.set('changedAt', now));
   frame.visit.changed(isOwn ? now : Math.min(noted, now));
 });
 frame.visit.preview = () => {

@@ -1,5 +1,7 @@
 // Whether the edits of a text are safe, by the board's rule: saved means on enough nodes, and what is not saved survives a reload.
 import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
+import { atMost } from '../common/at_most.js';
+import { watchFull } from './full.js';
 
 const OPEN_MS = 3_000; // a busy browser answers late, and some never do
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
@@ -87,8 +89,9 @@ export async function openCopy(database, doc) {
   try {
     if (!globalThis.indexedDB) return undefined; // blocked storage throws here; y-indexeddb would leave that unhandled
     const copy = new Copy(database, doc);
-    const late = new Promise((resolve) => setTimeout(resolve, OPEN_MS, copy));
-    return await Promise.race([copy._db.then(() => copy.whenSynced), late]);
+    const loaded = copy._db.then(() => copy.whenSynced);
+    await atMost(OPEN_MS, loaded);
+    return copy;
   } catch (error) {
     console.warn('inkmesh: this browser keeps no copy of the text:', error);
     return undefined;
@@ -146,6 +149,14 @@ export function watchSaving(provider, { copy, isUnsaved, isGuest, noteUnsaved },
   });
   provider.on('unsyncedChanges', () => update());
   provider.on('close', awaitConnection);
+  watchFull(provider, (full) => {
+    if (!full) return update({ full });
+    // A node has answered, so the page is not offline.
+    clearTimeout(timer);
+    timer = undefined;
+    awaitConnection();
+    return update({ full, connection: 'live', waiting: Math.max(state.waiting, 1) });
+  });
   provider.on('authenticated', ({ scope }) => {
     isAdmitted = true;
     update({ readOnly: scope === 'readonly' });

@@ -42,8 +42,6 @@ class ChangesCommand {
   void begin() {
     if (!arguments_.cursor_file.empty()) {
       cursor_ = load_cursor(arguments_.cursor_file, arguments_.prefix);
-      // A file that cannot be written is noticed before anything is printed.
-      save_cursor(arguments_.cursor_file, arguments_.prefix, cursor_);
     } else if (slice_object(arguments_.cursor)) {
       cursor_ = printable_json(arguments_.cursor);
     } else {
@@ -88,6 +86,8 @@ class ChangesCommand {
                            "changes");
     if (!slice_object(page.fields().raw("cursor")))
       throw std::runtime_error(without_secrets(arguments_.url) + " has answered without a cursor");
+    // A file that cannot be written is noticed before anything is printed. A wrong address or token creates none.
+    if (!has_read_ && !arguments_.cursor_file.empty()) save_cursor(arguments_.cursor_file, arguments_.prefix, cursor_);
     print_page(page);
     has_read_ = true;
     more_ = page.fields().flag("more");

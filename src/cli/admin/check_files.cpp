@@ -21,6 +21,7 @@
 #include "access/tls.h"
 #include "access/token.h"
 #include "access/webhook_keys.h"
+#include "base/certificate_expiry.h"
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/network_file_system.h"
@@ -35,8 +36,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kDayS = 86'400;
-/// A certificate is renewed this long before its end, or at a third of its lifetime if that is shorter.
-constexpr std::int64_t kRenewBeforeS = 14 * kDayS;
 
 bool is_missing(const std::string& file) {
   std::error_code error;
@@ -58,7 +57,7 @@ std::string date_problem(const X509* certificate, std::int64_t now_s) {
   const auto days = [](std::int64_t seconds) { return counted(static_cast<std::uint64_t>(seconds / kDayS), "day"); };
   if (now_s >= end_s) return "expired " + days(now_s - end_s) + " ago: browsers refuse it. Renew it now";
   if (now_s < begin_s) return "is not valid yet: browsers refuse it. Is the clock of this machine right?";
-  if (end_s - now_s > std::min(kRenewBeforeS, (end_s - begin_s) / 3)) return {};
+  if (!expires_soon(begin_s, end_s, now_s)) return {};
   return "expires in " + days(end_s - now_s) + ", and browsers refuse it then. Renew it";
 }
 
@@ -67,10 +66,7 @@ std::string host_of(const NodeSettings& node) {
   if (node.client_url.empty()) {
     return config::is_wildcard(node.client.advertise) ? std::string() : node.client.advertise.host;
   }
-  const std::size_t begin = node.client_url.find("://") + 3;
-  const std::string place = node.client_url.substr(begin, node.client_url.find('/', begin) - begin);
-  const auto address = config::parse_address(place.find(':') == std::string::npos ? place + ":443" : place);
-  return address ? address->host : std::string();
+  return config::split_url(node.client_url).address.host;
 }
 
 class Checks {

@@ -48,6 +48,28 @@ int list_names(const ListArguments& arguments, Console& console) {
   return kCannotTell;
 }
 
+int list_largest(const ListArguments& arguments, Console& console) {
+  const std::string prefix = name_prefix(arguments.prefix, console).text;
+  const ListingPage page(
+      arguments,
+      "/channels?order=size&limit=" + std::to_string(arguments.largest) + "&prefix=" + percent_encoded(prefix),
+      "entries");
+  Table table({{"SIZE", true}, {"CHANGED"}, {"NAME"}});
+  std::string lines;
+  for (const auto& [json, entry] : page.rows()) {
+    const auto bytes = entry.number("size");
+    if (!bytes) throw std::runtime_error("the node's release of inkmesh is too old for --largest: upgrade it");
+    lines += printable_json(json) + '\n';
+    table.add({size_text(*bytes), entry_time(entry), entry_name(entry)});
+  }
+  print_flushed(arguments.json ? lines : table.text());
+  if (page.fields().flag("complete")) return kOk;
+  console.warn(
+      "the list may be incomplete, because nodes are down, run an older release, or still measure their drawings after "
+      "an upgrade");
+  return kCannotTell;
+}
+
 std::string connections_target(const ListArguments& arguments) {
   std::string target = "/connections?user=" + percent_encoded(arguments.user);
   if (arguments.channel.empty()) return target;
@@ -92,6 +114,7 @@ int list_connections(const ListArguments& arguments, Console& console) {
 
 int run_list(const ListArguments& arguments) {
   Console console("list");
+  if (arguments.largest != 0) return list_largest(arguments, console);
   return arguments.connections ? list_connections(arguments, console) : list_names(arguments, console);
 }
 

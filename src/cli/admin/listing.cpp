@@ -12,6 +12,7 @@
 #include "cli/common/node_http.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
+#include "inkmesh/problem_codes.h"
 #include "inkmesh/survey.h"
 
 namespace inkmesh::cli {
@@ -56,14 +57,14 @@ auto listing_part(Optional part, const ListingArguments& arguments) {
 }  // namespace
 
 std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action) {
-  if (answer.status == 404 && starts_with(answer.message(), "this address is for operators")) {
+  if (answer.problem() == ProblemCode::admin_address) {
     // Both causes give the same answer.
     return without_secrets(url) +
            " is an admin address. If the cluster has auth, use the node's client address, and --token with the right "
            "admin on *. Otherwise the node's release of inkmesh is too old for this command";
   }
   const char* const remedy =
-      starts_with(answer.message(), "the cluster has no auth")
+      answer.problem() == ProblemCode::listing_restricted
           ? "the node lists nothing at this address. Run the command on the node's own machine, with the node's IP "
             "address and no proxy in between, or give it the node's admin address (`admin` in the cluster file)"
           : "the request is not allowed: --token must name a token with the right admin on *";

@@ -12,6 +12,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
+#include "wiring/wiring.h"
 
 namespace inkmesh::cli {
 
@@ -35,7 +36,7 @@ int run_node(const NodeArguments& arguments) {
     require_node(cluster, arguments.config, id);
   node::RunOptions options = arguments.options;
   options.reload = [path = arguments.config] { return config::load_cluster(path); };
-  return node::run_node(cluster, id, options);
+  return node::run_node(cluster, id, options, wiring::whole_node());
 }
 
 }  // namespace inkmesh::cli

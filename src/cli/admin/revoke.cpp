@@ -7,11 +7,11 @@
 #include <thread>
 #include <vector>
 
+#include "access/revocations.h"
 #include "access/sign_in.h"
 #include "base/clock.h"
 #include "base/json_writer.h"
 #include "base/printable.h"
-#include "base/text.h"
 #include "cli/admin/duration.h"
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
@@ -21,6 +21,7 @@
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -45,13 +46,13 @@ std::int64_t until_of(const RevokeArguments& arguments, std::int64_t now_s) {
                    ", or a time with its zone, such as 2026-12-31T18:30:00Z, found " + arguments.until);
 }
 
-void require_answer(const std::string& url) {
-  const int status = http_get(parse_url(url), "/healthz", std::chrono::seconds(3)).status;
-  if (status != 200) throw std::runtime_error(url + " answers with HTTP " + std::to_string(status));
+std::runtime_error unexpected_answer(const HttpAnswer& answer, const std::string& sender = "the node") {
+  return std::runtime_error(sender + " answers with HTTP " + std::to_string(answer.status));
 }
 
-std::runtime_error unexpected_answer(const HttpAnswer& answer) {
-  return std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
+void require_answer(const std::string& url) {
+  const HttpAnswer answer = http_get(parse_url(url), "/healthz", std::chrono::seconds(3));
+  if (answer.status != 200) throw unexpected_answer(answer, url);
 }
 
 /// A revocation ends only the tokens that exist, and a proxy that still knows the person gets her a new one.
@@ -94,8 +95,7 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
     HttpAnswer answer = http_post(url, "/revocations", "application/json", body, kRevokeTimeout, arguments.token);
     if (answer.status == 201 && slice_object(answer.body)) return std::move(answer.body);
     if (answer.status == 503 && std::chrono::steady_clock::now() < deadline) continue;
-    if (answer.status == 400 && arguments.until.empty() && starts_with(answer.message(), "until"))
-      throw UsageError(kUntilRequired);
+    if (answer.problem() == ProblemCode::until_missing) throw UsageError(kUntilRequired);
     std::string reason = refusal_of(answer, arguments.url, "revoke tokens",
                                     "this token may not revoke tokens: it needs the right admin on *");
     if (answer.status >= 500) reason += ". The revocation may still take effect: repeat the command to be sure";
@@ -117,11 +117,15 @@ int run_revoke(const RevokeArguments& given) {
   const std::int64_t now_s = wall_s();
   const std::int64_t before_s = before_of(arguments, now_s);
   const std::string before = config::format_time(before_s);
-  JsonWriter body;
-  body.begin_object().member(of_user ? "sub" : "jti", name);
-  if (!arguments.all) body.member("before", before);
-  if (!arguments.until.empty()) body.member("until", config::format_time(until_of(arguments, now_s)));
-  const std::string answer = post_revocation(arguments, body.end_object().take());
+  const auto revoke = [&](const std::string& spelling) {
+    JsonWriter body;
+    body.begin_object().member(of_user ? "sub" : "jti", spelling);
+    if (!arguments.all) body.member("before", before);
+    if (!arguments.until.empty()) body.member("until", config::format_time(until_of(arguments, now_s)));
+    return post_revocation(arguments, body.end_object().take());
+  };
+  const std::string answer = revoke(name);
+  if (const std::string lower = access::other_spelling(arguments.user); !lower.empty()) revoke(lower);
   // Tokens that are signed after the command has ended must be valid.
   while (!arguments.all && arguments.before == "now" && wall_s() == now_s)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));

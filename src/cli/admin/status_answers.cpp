@@ -12,6 +12,8 @@
 #include "base/cluster_config.h"
 #include "base/percent_encoding.h"
 #include "base/text.h"
+#include "config/config_values.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -33,6 +35,21 @@ constexpr const char* kAskOnItsServer =
 /// Without the right admin, a node answers only with the list of nodes.
 bool is_whole(const NodeStatus& status) {
   return !status.raw("ready").empty();
+}
+
+/// `kind`: "problem" or "note".
+std::vector<ReportedProblem> reported_in(const NodeStatus& status, const std::string& kind) {
+  std::vector<std::string> texts = status.texts(kind + "s");
+  const std::vector<std::string> codes = status.texts(kind + "_codes");
+  std::vector<std::string> peers = status.texts(kind + "_peers");
+  peers.resize(texts.size());
+  std::vector<ReportedProblem> all;
+  all.reserve(texts.size());
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    all.push_back(i < codes.size() ? ReportedProblem{problem_named(codes[i]), std::move(texts[i]), std::move(peers[i])}
+                                   : recognize_problem(std::move(texts[i])));
+  }
+  return all;
 }
 
 struct StatusResponse {
@@ -92,7 +109,8 @@ NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::ch
 /// The answers so far. Behind a balancer any node may answer a request, so a status counts for the node that it names.
 class AnswerCollector {
  public:
-  AnswerCollector(const NodeUrl& url, const std::string& token) : url_(url), token_(token) {}
+  AnswerCollector(const NodeUrl& url, const std::string& token, const ClusterConfig* cluster)
+      : url_(url), token_(token), cluster_(cluster) {}
 
   std::vector<NodeAnswer> collect(const NodeStatus& first) {
     add_listed(first);
@@ -104,6 +122,7 @@ class AnswerCollector {
       for (; asked < nodes_.size(); ++asked)
         places.push_back(asked);
       ask_through_given_url(places);
+      if (cluster_ != nullptr) ask_at_own_addresses(places);
       ask_at_advertised_addresses(places);
     }
     return std::move(nodes_);
@@ -173,6 +192,21 @@ class AnswerCollector {
     });
   }
 
+  void ask_at_own_addresses(Places places) {
+    const auto has_no_url = [this](std::size_t place) {
+      const NodeSettings* const listed = find_node(cluster_->nodes, nodes_[place].id);
+      return listed == nullptr || listed->client_url.empty();
+    };
+    places.erase(std::remove_if(places.begin(), places.end(), has_no_url), places.end());
+    ask(std::move(places), [this](const NodeAnswer& node) {
+      const NodeSettings& listed = node_settings(*cluster_, node.id);
+      if (const auto admin = config::direct_admin_address(listed))
+        return request_status(NodeUrl(*admin), "/status", kAdvertisedTimeout, {}, node.id);
+      const NodeUrl own(config::direct_client_address(listed), cluster_->tls.has_value());
+      return request_status(own, "/status", kAdvertisedTimeout, token_, node.id);
+    });
+  }
+
   void ask_at_advertised_addresses(Places places) {
     const auto request = [this](const NodeAnswer& node) {
       const auto url = advertised_url(node.address, url_);
@@ -189,6 +223,7 @@ class AnswerCollector {
 
   const NodeUrl& url_;
   const std::string& token_;
+  const ClusterConfig* const cluster_;
   std::vector<NodeAnswer> nodes_;
   std::map<std::string, std::size_t> places_;  ///< by id
 };
@@ -215,6 +250,14 @@ std::vector<JsonObject> NodeStatus::objects(std::string_view name) const {
     if (auto members = slice_object(element)) all.push_back(std::move(*members));
   }
   return all;
+}
+
+std::vector<ReportedProblem> NodeStatus::problems() const {
+  return reported_in(*this, "problem");
+}
+
+std::vector<ReportedProblem> NodeStatus::notes() const {
+  return reported_in(*this, "note");
 }
 
 bool NodeStatus::has_left() const {
@@ -256,8 +299,9 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
   return std::move(*status);
 }
 
-std::vector<NodeAnswer> ask_all_nodes(const NodeUrl& url, const std::string& token, const NodeStatus& first) {
-  return AnswerCollector(url, token).collect(first);
+std::vector<NodeAnswer> ask_all_nodes(const NodeUrl& url, const std::string& token, const NodeStatus& first,
+                                      const ClusterConfig* cluster) {
+  return AnswerCollector(url, token, cluster).collect(first);
 }
 
 }  // namespace inkmesh::cli

@@ -10,6 +10,7 @@
 
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
+#include "cli/common/uncoded_answers.h"
 
 namespace inkmesh::cli {
 
@@ -29,6 +30,9 @@ class NodeStatus : public JsonObject {
   JsonObject object(std::string_view name) const;
   /// The objects in a member that is an array.
   std::vector<JsonObject> objects(std::string_view name) const;
+
+  std::vector<ReportedProblem> problems() const;
+  std::vector<ReportedProblem> notes() const;
 
   /// The node has handed off its strokes and is not in its cluster file: its server may be switched off.
   bool has_left() const;
@@ -59,7 +63,8 @@ struct StatusNeedsToken : std::runtime_error {
 NodeStatus ask_one_node(const NodeUrl& url, const std::string& token);
 
 /// An answer for `first`, which came from `url`, and for each node that any answering node lists. The node at `url` passes the
-/// questions on. Nodes that it does not reach are asked at their advertised addresses.
-std::vector<NodeAnswer> ask_all_nodes(const NodeUrl& url, const std::string& token, const NodeStatus& first);
+/// questions on. Nodes that it does not reach are asked at their own addresses if `cluster` is known, and then at their advertised ones.
+std::vector<NodeAnswer> ask_all_nodes(const NodeUrl& url, const std::string& token, const NodeStatus& first,
+                                      const ClusterConfig* cluster = nullptr);
 
 }  // namespace inkmesh::cli

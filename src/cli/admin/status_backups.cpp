@@ -6,8 +6,41 @@
 #include <string>
 
 #include "cli/admin/duration.h"
+#include "node/status/backup_record.h"
 
 namespace inkmesh::cli {
+namespace {
+
+/// A node that was down has missed a run, so the newest result counts.
+void judge_nightly_run(const std::vector<const NodeStatus*>& members, Verdict& verdict) {
+  std::optional<std::uint64_t> age_s;
+  std::string result;
+  for (const NodeStatus* const status : members) {
+    const JsonObject backup = status->object("backup");
+    const auto own = backup.number("nightly_age_s");
+    if (!own || (age_s && *age_s <= *own)) continue;
+    age_s = own;
+    result = backup.text("nightly");
+  }
+  if (result == node::meaning_of(node::NightlyResult::saved_locally).name) {
+    verdict.notes.emplace_back(
+        "The nightly backup stays on the disk of its own machine. To survive the loss of that machine, set "
+        "RESTIC_REPOSITORY in /etc/inkmesh/backup.env to another site, or to a share that is mounted.");
+  }
+  if (result == node::meaning_of(node::NightlyResult::saved_with_added_password).name) {
+    verdict.notes.emplace_back(
+        "Until the last nightly backup, RESTIC_PASSWORD did not open the generations, because release 0.5.0 ignored "
+        "it. Now it "
+        "does. Earlier copies of the repository still need restic.password from the backup's machine.");
+  }
+  const std::string_view failure = age_s ? node::nightly_failure(result) : "";
+  if (failure.empty()) return;
+  verdict.problems.push_back("The last nightly backup has failed, because " + std::string(failure) +
+                             ". On the backup's machine, journalctl -u inkmesh-backup says what to do, and systemctl "
+                             "start inkmesh-backup tries again.");
+}
+
+}  // namespace
 
 void judge_backups(const std::vector<const NodeStatus*>& members, Verdict& verdict) {
   std::optional<std::uint64_t> age_s;
@@ -20,6 +53,7 @@ void judge_backups(const std::vector<const NodeStatus*>& members, Verdict& verdi
     warn_after_s = std::max(warn_after_s, backup.number("warn_after_s").value_or(0));
     have_all_answered = have_all_answered && status->objects("nodes").size() <= members.size();
   }
+  if (warn_after_s != 0) judge_nightly_run(members, verdict);
   const std::string last = age_s ? "The last complete backup began " + rough_duration(*age_s) + " ago."
                                  : "No backup of this cluster has been complete.";
   if (have_all_answered && warn_after_s != 0 && (!age_s || *age_s > warn_after_s)) {

@@ -38,10 +38,19 @@ std::string store_cell(const NodeStatus& status) {
          size_text(store.number("capacity_bytes").value_or(0));
 }
 
+/// The URL that a node advertises is usually that of all nodes.
+std::string address_cell(const NodeAnswer& node, const std::vector<NodeAnswer>& nodes) {
+  for (const NodeAnswer& other : nodes) {
+    if (!other.status || node.address.find("://") == std::string::npos) continue;
+    if (std::string own = other.status->object("node_addresses").text(node.id); !own.empty()) return own;
+  }
+  return node.address;
+}
+
 Table short_node_table(const std::vector<NodeAnswer>& nodes) {
   Table table({{"NODE"}, {"ADDRESS"}, {"STATE"}, {"RELEASE"}, {"CONNECTIONS", true}, {"STORE", true}});
   for (const NodeAnswer& node : nodes) {
-    std::vector<std::string> cells{node.id, node.address, state_cell(node)};
+    std::vector<std::string> cells{node.id, address_cell(node, nodes), state_cell(node)};
     if (const auto& status = node.status)
       cells.insert(cells.end(), {cell(*status, "version"), cell(*status, "connections"), store_cell(*status)});
     table.add(std::move(cells));
@@ -62,7 +71,7 @@ Table long_node_table(const std::vector<NodeAnswer>& nodes) {
                {"STROKES", true},
                {"STORE", true}});
   for (const NodeAnswer& node : nodes) {
-    std::vector<std::string> cells{node.id, node.address, state_cell(node)};
+    std::vector<std::string> cells{node.id, address_cell(node, nodes), state_cell(node)};
     if (const auto& status = node.status) {
       for (const char* name : {"epoch", "pid", "connections", "subscriptions", "interest_channels", "channels"})
         cells.push_back(cell(*status, name));
@@ -139,7 +148,7 @@ std::string verdict_line(const ClusterReport& report) {
   std::string begin = verdict.kind() == Verdict::Kind::ok ? "No problems"
                       : verdict.problems.empty()          ? "Cannot tell"
                                                           : counted(verdict.problems.size(), "problem");
-  if (std::any_of(verdict.notes.begin(), verdict.notes.end(), is_disk_loss))
+  if (verdict.has_disk_loss)
     begin += std::string(verdict.kind() == Verdict::Kind::ok ? " now, but" : ", and") +
              " STROKES MAY BE MISSING: see the notes";
   begin += ". ";

@@ -21,7 +21,7 @@ struct ClusterReport {
 /// peers and of deletions.
 std::string report_text(const ClusterReport& report, bool details);
 
-/// One JSON object on one line. docs/operating/monitoring.md lists its members.
+/// One JSON object on one line. docs/reference/status.md lists its members.
 std::string report_json(const ClusterReport& report);
 
 }  // namespace inkmesh::cli

@@ -71,21 +71,52 @@ bool share_a_key(const std::vector<const NodeStatus*>& nodes, const std::optiona
   return std::any_of(users.begin(), users.end(), [count](const auto& key) { return key.second == count; });
 }
 
+/// True if all nodes have this id, with the same keys in any form. Only nodes of one release must have the same keys, because a later
+/// release may find more of them in the same file, and that must not hold up a rolling upgrade.
+bool is_distributed(const std::vector<const NodeStatus*>& nodes, const std::string& id) {
+  std::map<std::string, std::set<std::string>> by_release;
+  for (const NodeStatus* const node : nodes) {
+    if (node->raw("token_keys").empty()) continue;
+    if (node->object("token_keys").text(id).empty()) return false;
+    const std::vector<std::string> listed = node->object("token_key_sets").texts(id);
+    const std::set<std::string> keys(listed.begin(), listed.end());
+    if (by_release.emplace(node->text("version"), keys).first->second != keys) return false;
+  }
+  return true;
+}
+
 /// A rotation adds a key node by node, and later removes another one, so all nodes have a common key at every step.
-void compare_keys(const std::vector<const NodeStatus*>& nodes, SettingDifferences& out) {
+void compare_keys(const std::vector<const NodeStatus*>& nodes, KeyRotation rotation, SettingDifferences& out) {
   const bool have_common_key = share_a_key(nodes, std::nullopt);
   for (const std::string& id : reported_names(nodes, "token_keys")) {
     const std::string groups = disagreement(nodes, "token_keys", id, "none");
     if (groups.empty()) continue;
     std::string text = "The token key " + id + " differs between nodes (by fingerprint, ";
     text += groups + "), so only some nodes accept its tokens. ";
-    if (have_common_key && share_a_key(nodes, id)) {
+    const bool is_awaited = rotation == KeyRotation::awaited && !is_distributed(nodes, id);
+    if (!is_awaited && have_common_key && share_a_key(nodes, id)) {
       out.notes.push_back(text + "That is normal during a key rotation. Sign only with a key that all nodes have.");
     } else {
       out.problems.push_back(text +
                              "Put the same auth.keys and the same key files on every server, and reload each node.");
     }
   }
+}
+
+/// These are never awaited: scripts may change them server by server, with `--wait` in between. No client is refused for a difference,
+/// and a step that is taken too early becomes a problem of its own.
+void compare_other_keys(const std::vector<const NodeStatus*>& nodes, SettingDifferences& out) {
+  const auto compare = [&](std::string_view object, const std::string& subject, const std::string& next_step) {
+    for (const std::string& id : reported_names(nodes, object)) {
+      const std::string groups = disagreement(nodes, object, id, {});
+      if (groups.empty()) continue;
+      std::string text = subject + id + " differ between nodes (by fingerprint, ";
+      text += groups + "). That is normal during a key rotation. Reload all nodes with the same files before you ";
+      out.notes.push_back(text + next_step);
+    }
+  };
+  compare("node_keys", "The listed keys of the node ", "restart that node with a new key.");
+  compare("webhook_secrets", "The secrets of the webhook ", "give the receiver a new secret.");
 }
 
 void compare_settings(const std::vector<const NodeStatus*>& nodes, SettingDifferences& out) {
@@ -106,9 +137,10 @@ void compare_settings(const std::vector<const NodeStatus*>& nodes, SettingDiffer
 
 }  // namespace
 
-SettingDifferences differing_settings(const std::vector<const NodeStatus*>& nodes) {
+SettingDifferences differing_settings(const std::vector<const NodeStatus*>& nodes, KeyRotation rotation) {
   SettingDifferences differences;
-  compare_keys(nodes, differences);
+  compare_keys(nodes, rotation, differences);
+  compare_other_keys(nodes, differences);
   compare_settings(nodes, differences);
   return differences;
 }

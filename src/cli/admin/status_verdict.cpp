@@ -6,19 +6,16 @@
 #include <set>
 #include <utility>
 
+#include "base/link_failure.h"
 #include "base/text.h"
 #include "cli/admin/status_backups.h"
-#include "cli/admin/status_settings.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli {
 namespace {
 
 /// While people draw, some strokes are always on their way to a peer.
 constexpr std::uint64_t kLagStrokesMax = 1'000;
-
-/// How the problems that advise starting a peer begin, after its id. See add_peer() in node/status/problems.cpp.
-constexpr const char* kPeerIsDown = " does not answer other nodes.";
-constexpr const char* kPeerWasNotReached = " has not been reached by other nodes";
 
 /// The nodes for each text.
 using NodesByText = std::map<std::string, std::vector<std::string>>;
@@ -55,13 +52,13 @@ std::string node_list_text(const NodeStatus& status) {
 
 class Judge {
  public:
-  explicit Judge(const std::vector<NodeAnswer>& nodes) : nodes_(nodes) {
+  Judge(const std::vector<NodeAnswer>& nodes, const std::string& url) : nodes_(nodes), url_(url) {
     for (const NodeAnswer& node : nodes) {
       if (node.status) statuses_[node.id] = &*node.status;
     }
   }
 
-  Verdict run() {
+  Verdict run(KeyRotation rotation) {
     NodesByText missing;
     std::vector<const NodeStatus*> members;
     for (const NodeAnswer& node : nodes_) {
@@ -80,7 +77,7 @@ class Judge {
     for (const auto& [text, observers] : of_peers_)
       verdict_.problems.push_back(text + " Seen by " + joined(observers) + ".");
     compare_lists(members);
-    const SettingDifferences differences = differing_settings(members);
+    const SettingDifferences differences = differing_settings(members, rotation);
     verdict_.problems.insert(verdict_.problems.end(), differences.problems.begin(), differences.problems.end());
     verdict_.notes.insert(verdict_.notes.end(), differences.notes.begin(), differences.notes.end());
     add_notes(members);
@@ -94,10 +91,10 @@ class Judge {
   void add_member(const NodeStatus& status) {
     const std::string id = status.id();
     const bool reports_problem = !status.texts("problems").empty();
-    for (std::string& text : status.texts("problems"))
-      add_reported(id, std::move(text));
-    for (std::string& text : status.texts("notes"))
-      add_once(verdict_.notes, std::move(text));
+    for (ReportedProblem& problem : status.problems())
+      add_reported(id, std::move(problem));
+    for (ReportedProblem& note : status.notes())
+      add_note(std::move(note));
     if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " accepts no clients.");
     if (!reports_problem && reports_other_list(status))
       verdict_.problems.push_back(id + " has another node list in force than other nodes, or than its cluster file.");
@@ -109,14 +106,21 @@ class Judge {
   }
 
   /// A node cannot tell whether a silent peer runs. If that peer has answered here, the advice to start it is wrong.
-  void add_reported(const std::string& observer, std::string text) {
-    const std::string subject = text.substr(0, text.find(' '));
-    const bool is_absent = starts_with(text, subject + kPeerIsDown) || starts_with(text, subject + kPeerWasNotReached);
-    if (is_absent && statuses_.count(subject) != 0) {
-      unreached_[subject].push_back(observer);
+  void add_reported(const std::string& observer, ReportedProblem problem) {
+    const bool is_absent = problem.code == ProblemCode::peer_down || problem.code == ProblemCode::peer_not_reached;
+    if (is_absent && statuses_.count(problem.peer) != 0) {
+      unreached_[problem.peer].push_back(observer);
     } else {
-      add_once(verdict_.problems, std::move(text));
+      add_once(verdict_.problems, std::move(problem.text));
     }
+  }
+
+  void add_note(ReportedProblem note) {
+    if (note.code == ProblemCode::disk_loss) {
+      verdict_.has_disk_loss = true;
+      note.text = replace_all(std::move(note.text), " URL ", ' ' + url_ + ' ');
+    }
+    add_once(verdict_.notes, std::move(note.text));
   }
 
   void add_unreached() {
@@ -125,11 +129,29 @@ class Judge {
     nodes.reserve(unreached_.size());
     for (const auto& [id, observers] : unreached_)
       nodes.push_back(id + " (by " + joined(observers) + ")");
-    verdict_.problems.push_back(
-        "These nodes run, but are not reached: " + joined(nodes) +
-        ". That is normal just after a start. If it lasts and no other problem explains it, put the current cluster "
-        "file on every server, and run systemctl restart inkmesh@ID where it differed: all nodes have keys, or none. "
-        "If no file differed, run inkmesh check FILE --node ID on these servers, and check the network.");
+    std::string causes;
+    for (const auto& [text, observers] : link_failures())
+      causes += text + " (Seen by " + joined(observers) + ".)";
+    // A known cause explains the other problems, so it comes first.
+    verdict_.problems.insert(
+        causes.empty() ? verdict_.problems.end() : verdict_.problems.begin(),
+        "These nodes run, but are not reached: " + joined(nodes) + "." + causes +
+            " That is normal just after a start. If it lasts and no other problem explains it, put the current cluster "
+            "file on every server, and run systemctl restart inkmesh@ID where it differed: all nodes have keys, or "
+            "none. "
+            "If no file differed, run inkmesh check FILE --node ID on these servers, and check the network.");
+  }
+
+  /// Why nodes cannot connect to peers that have answered here.
+  NodesByText link_failures() const {
+    NodesByText failures;
+    for (const auto& [observer, status] : statuses_) {
+      for (const JsonObject& peer : status->objects("peers")) {
+        const std::string cause = explain_link_failure(peer.text("link_failure"), peer.text("id"));
+        if (!cause.empty() && statuses_.count(peer.text("id")) != 0) failures[cause].push_back(observer);
+      }
+    }
+    return failures;
   }
 
   /// Empty: all is well between the two nodes, or the node's own problems say what is not.
@@ -190,6 +212,7 @@ class Judge {
   }
 
   const std::vector<NodeAnswer>& nodes_;
+  const std::string& url_;
   std::map<std::string, const NodeStatus*> statuses_;  ///< by id
   NodesByText of_peers_;                               ///< with the nodes that see the problem
   NodesByText unreached_;                              ///< nodes that have answered, with those that miss them
@@ -198,12 +221,8 @@ class Judge {
 
 }  // namespace
 
-bool is_disk_loss(const std::string& note) {
-  return starts_with(note, "STROKES MAY BE MISSING");
-}
-
-Verdict judge(const std::vector<NodeAnswer>& nodes) {
-  return Judge(nodes).run();
+Verdict judge(const std::vector<NodeAnswer>& nodes, KeyRotation rotation, const std::string& url) {
+  return Judge(nodes, url).run(rotation);
 }
 
 }  // namespace inkmesh::cli

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/admin/status_answers.h"
+#include "cli/admin/status_settings.h"
 
 namespace inkmesh::cli {
 
@@ -19,6 +20,7 @@ struct Verdict {
   std::vector<std::string> problems;  ///< what is wrong or unfinished
   std::vector<std::string> unknown;   ///< whose status is missing, and why
   std::vector<std::string> notes;     ///< chosen settings and normal states. They never change the kind
+  bool has_disk_loss = false;  ///< one of the notes says that so many disks were lost that strokes may be missing
 
   Kind kind() const {
     if (!problems.empty()) return Kind::problems;
@@ -26,11 +28,10 @@ struct Verdict {
   }
 };
 
-/// True for the note that so many disks were lost that strokes may be missing. See disk_loss_note() in node/status/warnings.cpp.
-bool is_disk_loss(const std::string& note);
-
 /// Besides the `problems` that the nodes report, it finds states that normally end within seconds. Nodes do not report those,
 /// because monitoring would alert on each of them, but a script must not take its next step before they have ended.
-Verdict judge(const std::vector<NodeAnswer>& nodes);
+/// `url`: the cluster's address, for the commands that the note about lost disks advises.
+Verdict judge(const std::vector<NodeAnswer>& nodes, KeyRotation rotation = KeyRotation::tolerated,
+              const std::string& url = "URL");
 
 }  // namespace inkmesh::cli

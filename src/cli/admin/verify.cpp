@@ -42,6 +42,7 @@ struct CheckState {
   std::uint64_t repaired = 0;  ///< since the node's process began
   std::uint64_t waiting = 0;
   std::uint64_t lost = 0;
+  bool is_partial = false;  ///< the node may have damaged strokes that `waiting` does not count
 };
 
 std::string time_text(double left_s) {
@@ -104,8 +105,9 @@ class VerifyCommand {
     const auto object = slice_object(answer.body);
     if (!object || object->raw("running").empty()) refuse({404, {}, {}});
     const auto number = [&](const char* name) { return object->number(name).value_or(0); };
-    return {object->text("node"), object->flag("asked"), number("checked_bytes"), number("all_bytes"), number("whole"),
-            number("damaged"),    number("repaired"),    number("waiting"),       number("lost")};
+    return {object->text("node"), object->flag("asked"),  number("checked_bytes"), number("all_bytes"),
+            number("whole"),      number("damaged"),      number("repaired"),      number("waiting"),
+            number("lost"),       object->flag("partial")};
   }
 
   /// False: the node does not answer now. Throws if it has not answered for a minute.
@@ -209,7 +211,8 @@ class VerifyCommand {
   }
 
   int conclude(const CheckState& before, const CheckState& now) {
-    if (now.damaged == 0 && now.waiting == 0 && now.lost == 0) {
+    const bool whole = now.waiting == 0 && now.lost == 0 && !now.is_partial;
+    if (now.damaged == 0 && whole) {
       console_.say("everything on the node's disk is undamaged");
       return kOk;
     }
@@ -218,7 +221,7 @@ class VerifyCommand {
     if (now.waiting > 0)
       text += ". No other node has sent a copy of " + counted(now.waiting, "damaged stroke") + " yet";
     if (now.lost > 0) text += ". " + loss_text(before.lost, now.lost);
-    const bool whole = now.waiting == 0 && now.lost == 0;
+    if (now.is_partial) text += ". More strokes may be damaged, so the node checks its disk again by itself";
     text += whole ? ". Everything is repaired, and nothing is lost. If the disk keeps damaging strokes, `inkmesh "
                     "status` says what to do"
                   : ". `inkmesh status` names the drawings, and says what to do";

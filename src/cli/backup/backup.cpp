@@ -1,4 +1,5 @@
 // inkmesh backup URL FOLDER: brings a backup up to date.
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <set>
@@ -14,13 +15,14 @@
 #include "cli/admin/duration.h"
 #include "cli/backup/backup_copier.h"
 #include "cli/backup/backup_folder.h"
+#include "cli/backup/backup_notices.h"
 #include "cli/backup/backup_upkeep.h"
 #include "cli/backup/disk_loss.h"
+#include "cli/backup/node_statuses.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
-#include "node/status/backup_record.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -33,19 +35,28 @@ std::optional<std::uint64_t> read_warn_after(const std::string& text) {
   throw UsageError("--warn-after: expected never or " + kDurationExpected + ", found " + text);
 }
 
-/// The first address of the cluster file at which a backup is possible. A timer may fire while the nodes start.
-CallCluster call_own_cluster(const BackupArguments& arguments, Console& console) {
+std::string token_for_backup(const BackupArguments& arguments) {
+  if (!arguments.folder.empty()) return token_for(arguments.url, arguments.token, arguments.config);
+  return arguments.token.empty() ? own_admin_token(config::load_cluster(arguments.config)) : arguments.token;
+}
+
+/// The given URL, or the first address of the cluster file at which a backup is possible. A timer may fire while the nodes start.
+FirstAnswer reach_cluster(const BackupArguments& arguments, const std::string& token, Console& console) {
+  if (!arguments.folder.empty()) return {arguments.url, call_over_http(arguments.url, token, console)};
   const ClusterConfig cluster = config::load_cluster(arguments.config);
-  const std::string token = arguments.token.empty() ? own_admin_token(cluster) : arguments.token;
   const auto deadline = std::chrono::steady_clock::now() + scaled(std::chrono::seconds(60));
   for (;; std::this_thread::sleep_for(scaled(std::chrono::seconds(2)))) {
     FirstAnswer answer = call_first_of(urls_of(cluster), token, console);
-    if (answer.call) return std::move(answer.call);
+    if (answer.call) return answer;
     if (answer.needs_token || std::chrono::steady_clock::now() >= deadline) {
       throw std::runtime_error("no address in " + arguments.config +
                                " allows a backup. If the cluster has another address, name its URL" + answer.failures);
     }
   }
+}
+
+void pause_backup() {
+  std::this_thread::sleep_for(scaled(std::chrono::seconds(2)));
 }
 
 /// One run of the command.
@@ -55,37 +66,34 @@ class BackupCommand {
       : path_(arguments.folder.empty() ? arguments.url : arguments.folder),
         console_("backup", arguments.quiet),
         warn_after_s_(read_warn_after(arguments.warn_after)),
-        call_(arguments.folder.empty()
-                  ? call_own_cluster(arguments, console_)
-                  : call_over_http(arguments.url, token_for(arguments.url, arguments.token, arguments.config),
-                                   console_)) {}
+        counts_(arguments.counts),
+        token_(token_for_backup(arguments)),
+        address_(reach_cluster(arguments, token_, console_)) {}
 
   int run() {
+    if (const std::string older = older_nodes(ask_statuses(address_.url, token_)); !older.empty())
+      console_.warn(older + ". Finish the upgrade before you need this backup, because such nodes take no restore");
     const BackupAnswer cluster = call_({});  // a wrong address or token creates no folder
     try {
       const int code = back_up(cluster);
-      tell_nodes(cluster);
+      report(cluster);
       return code;
-    } catch (const std::runtime_error&) {
-      tell_nodes(cluster);  // a new cluster would otherwise never learn that its backups fail
+    } catch (const std::runtime_error& error) {
+      // A new cluster would otherwise never learn that its backups fail. But a refused command must not end that warning.
+      if (warn_after_s_ != 0U || dynamic_cast<const UsageError*>(&error) == nullptr) report(cluster);
       throw;
     }
   }
 
  private:
-  /// For `inkmesh status`. The backup itself does not depend on it.
-  void tell_nodes(const BackupAnswer& cluster) {
-    if (!completed_from_ && !warn_after_s_) return;
-    std::vector<NodeId> untold;
-    try {
-      for (const BackupAnswer::Node& listed : cluster.nodes) {
-        node::BackupNotice notice{{}, warn_after_s_};
-        if (completed_from_) notice.age_s = (monotonic_us() - *completed_from_) / 1'000'000;
-        if (!ask_node<StrokePage>(call_, listed.id, node::question_with(notice))) untold.push_back(listed.id);
-      }
-    } catch (const std::runtime_error& error) {
-      console_.warn(std::string("`inkmesh status` may not know of this run: ") + error.what());
-    }
+  void report(const BackupAnswer& cluster) {
+    if (!counts_ || (!completed_from_ && !warn_after_s_)) return;
+    const auto notice = [this] {
+      node::BackupNotice now{{}, warn_after_s_};
+      if (completed_from_) now.age_s = (monotonic_us() - *completed_from_) / 1'000'000;
+      return now;
+    };
+    const std::vector<NodeId> untold = tell_nodes(call_, cluster, notice, console_);
     if (warn_after_s_ == 0U && !untold.empty())
       console_.warn(joined(untold) + " may still expect backups. Repeat the command when all nodes answer");
   }
@@ -120,20 +128,19 @@ class BackupCommand {
         "needs a new folder: name another one, or move this one aside after the restore");
   }
 
-  int update(store::Store& store, const BackupAnswer& cluster) {
+  int update(store::TableStore& store, const BackupAnswer& cluster) {
     if (manifest_.cluster == 0) require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
     manifest_.cluster = cluster.cluster;
     manifest_.began_us = wall_us();
     const std::uint64_t began_monotonic_us = monotonic_us();
     require_written(store.put_meta({manifest_.entry()}));
 
-    const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
-    const CopyReport report = BackupCopier(call_, store, manifest_, show_).run(pause);
+    const CopyReport report = BackupCopier(call_, store, manifest_, show_).run(pause_backup);
     const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show_).run();
     Manifest finished = manifest_;
     if (report.is_complete) {
       // Not asked earlier, because nodes notice a loss only at the end of their resync.
-      if (finished.complete_us == 0) finished.after_loss_us = disk_loss_before_backup(call_);
+      if (finished.complete_us == 0 || finished.after_loss_us != 0) finished.after_loss_us = loss_before_backup();
       finished.complete_us = finished.began_us;
     }
     require_written(store.put_meta({finished.entry()}));
@@ -145,6 +152,11 @@ class BackupCommand {
     console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ")" +
                  (erased == 0 ? "" : " and erased " + counted(erased, "deleted channel")) + ". " + path_ + " holds " +
                  size_text(store.usage().used_bytes));
+    if (manifest_.after_loss_us > Manifest::kUnknownLoss) {
+      console_.warn(
+          "this backup was begun after disks were lost, so it lacks the strokes that only they had. Keep the older "
+          "backups, and see `inkmesh status`");
+    }
     const bool may_have_lost = warn_of_losses(report);
     if (manifest_.unreported_lost != 0 || !manifest_.reset.empty()) {
       manifest_.unreported_lost = 0;
@@ -157,8 +169,21 @@ class BackupCommand {
     return is_purged ? kOk : kHasProblems;
   }
 
+  /// For Manifest::after_loss_us. Without an answer the backup is as good, and the next run asks again.
+  TimeUs loss_before_backup() {
+    constexpr unsigned tries_max = 3;
+    for (unsigned tries = 1;; ++tries, pause_backup()) {
+      if (const std::optional<TimeUs> loss_us = disk_loss_before_backup(call_)) return *loss_us;
+      if (tries < tries_max) continue;
+      console_.say(
+          "the nodes have not reported whether they have lost disks. Until they tell a later run, restoring this "
+          "backup does not end a warning about lost disks");
+      return std::max(manifest_.after_loss_us, Manifest::kUnknownLoss);
+    }
+  }
+
   /// Removes the bytes of deleted strokes from the file. False: they stay.
-  bool purge(store::Store& store) {
+  bool purge(store::TableStore& store) {
     if (store.usage().deleted_since_us == 0) return true;
     // This run reads the whole file anyway, and must not pass on its damage silently.
     store::StoreFile(path_ + "/data.mdb")
@@ -224,7 +249,10 @@ class BackupCommand {
   const std::string path_;
   Console console_;
   const std::optional<std::uint64_t> warn_after_s_;
-  const CallCluster call_;
+  const bool counts_;
+  const std::string token_;
+  const FirstAnswer address_;
+  const CallCluster& call_ = address_.call;
   Manifest manifest_;
   ShowProgress show_;                            ///< during back_up()
   std::optional<std::uint64_t> completed_from_;  ///< monotonic_us() at the start of this run, once it is complete
@@ -233,6 +261,10 @@ class BackupCommand {
 }  // namespace
 
 int run_backup(const BackupArguments& arguments) {
+  if (!arguments.max_age.empty() && !arguments.check && !arguments.check_generation)
+    throw UsageError("--max-age requires --check or --check-generation");
+  if (arguments.nightly) return run_nightly_backup();
+  if (arguments.check_generation) return run_generation_check(arguments);
   const bool may_omit_url = !arguments.config.empty() && arguments.url.find("://") == std::string::npos;
   if (arguments.url.empty() || (arguments.check != arguments.folder.empty() && !may_omit_url)) {
     throw UsageError(

@@ -13,7 +13,7 @@ namespace inkmesh::cli {
 namespace {
 
 constexpr unsigned kFailedPassesMax = 10;
-constexpr const char* kSilentNode = "does not answer, or runs a release without backups";
+constexpr const char* kSilentNode = "does not answer";
 
 }  // namespace
 

@@ -14,7 +14,7 @@
 
 #include "cli/backup/backup_source.h"
 #include "cli/backup/manifest.h"
-#include "store/common/store.h"
+#include "store/lmdb/lmdb_store.h"
 
 namespace inkmesh::cli {
 
@@ -32,7 +32,7 @@ struct CopyReport {
 class BackupCopier {
  public:
   /// All must outlive the object. `manifest` is stored together with the strokes.
-  BackupCopier(const CallCluster& call, store::Store& store, Manifest& manifest, const ShowProgress& show)
+  BackupCopier(const CallCluster& call, store::TableStore& store, Manifest& manifest, const ShowProgress& show)
       : call_(call), store_(store), manifest_(manifest), show_(show) {}
 
   /// Calls `pause` after each pass in which too few nodes could be read, and gives up after ten. Throws what `call` and
@@ -49,7 +49,7 @@ class BackupCopier {
   void commit();
 
   const CallCluster& call_;
-  store::Store& store_;
+  store::TableStore& store_;
   Manifest& manifest_;
   const ShowProgress& show_;
   CopyReport report_;

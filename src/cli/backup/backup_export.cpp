@@ -15,10 +15,10 @@
 #include "cli/formats/drawing.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "services/yjs/combine.h"
+#include "services/yjs/outline.h"
+#include "services/yjs/stroke_data.h"
 #include "wire/client_codec.h"
-#include "yjs/combine.h"
-#include "yjs/outline.h"
-#include "yjs/stroke_data.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -49,6 +49,21 @@ std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
   return painted;
 }
 
+/// Without those that were removed, which the backup may still have.
+std::map<Op, StrokePtr> parts_of(store::StoreFile& file, const Channel& channel) {
+  Strokes strokes;
+  RangeSet forgotten;
+  file.read(channel, [&](const StrokePtr& stroke) {
+    if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+    if (!stroke->data.empty()) strokes.push_back(stroke);
+  });
+  std::map<Op, StrokePtr> parts;
+  for (const StrokePtr& part : strokes) {
+    if (!core::is_forgotten(forgotten, part->origin, part->seq)) parts.emplace(part->op, part);
+  }
+  return parts;
+}
+
 /// Not every text that looks like the name of a file is one, so a missing file counts only if the last run `was_interrupted`.
 WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete, bool was_interrupted) {
   WholeDrawing drawing{painted_strokes(strokes), {}, {}, is_complete};
@@ -57,9 +72,7 @@ WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_
   for (const StrokePtr& stroke : strokes)
     drawing.cursor.set(stroke->origin, stroke->seq);
   for (const std::string& name : names_of_files(drawing.strokes)) {
-    std::map<Op, StrokePtr> parts;
-    file.read(file_channel(strokes.front()->channel, name),
-              [&parts](const StrokePtr& part) { parts.emplace(part->op, part); });
+    const std::map<Op, StrokePtr> parts = parts_of(file, file_channel(strokes.front()->channel, name));
     if (auto content = access::file_of(parts)) {
       drawing.files.push_back({name, std::move(content->type), std::move(content->bytes)});
     } else if (!parts.empty() || was_interrupted) {

@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -90,8 +91,8 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console, std::opt
     return use == Use::update ? folder_refusal(path_, what, error) : UsageError(path_ + what + std::strerror(error));
   };
   // A missing parent often means that the backup's disk is not mounted.
-  if (use == Use::update && mkdir(path_.c_str(), S_IRWXU) != 0 && errno != EEXIST)
-    throw refusal(" cannot be created: ", errno);
+  const bool is_new = use == Use::update && mkdir(path_.c_str(), S_IRWXU) == 0;
+  if (use == Use::update && !is_new && errno != EEXIST) throw refusal(" cannot be created: ", errno);
   lock_ = Descriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock_) throw refusal(": expected the folder of a backup: ", errno);
   // Where a file system has no locks, nobody can update the backup either.
@@ -101,7 +102,12 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console, std::opt
     wait_for_lock(lock_, mode);
   }
   if (use == Use::update) {
-    prepare_update();
+    try {
+      prepare_update();
+    } catch (const UsageError&) {
+      if (is_new) rmdir(path_.c_str());
+      throw;
+    }
   } else if (!has_file()) {
     throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb" + hint_for_folder(path_));
   } else {
@@ -205,7 +211,7 @@ Manifest BackupFolder::manifest() {
   return has_file() ? decode_manifest(file().meta(kManifestEntry)).value() : Manifest();
 }
 
-std::unique_ptr<store::Store> BackupFolder::open_store() {
+std::unique_ptr<store::TableStore> BackupFolder::open_store() {
   if (has_file()) file();
   file_.reset();
   if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");

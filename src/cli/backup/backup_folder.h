@@ -10,7 +10,7 @@
 #include "base/descriptor.h"
 #include "cli/backup/manifest.h"
 #include "cli/common/terminal.h"
-#include "store/common/store.h"
+#include "store/lmdb/lmdb_store.h"
 #include "store/lmdb/store_file.h"
 
 namespace inkmesh::cli {
@@ -51,7 +51,7 @@ class BackupFolder {
   store::StoreFile& file();
   Manifest manifest();
   /// For Use::update, in place of file(). May also throw BackupDiskFull or another store::StoreError.
-  std::unique_ptr<store::Store> open_store();
+  std::unique_ptr<store::TableStore> open_store();
 
   /// The store's messages advise the operator of a node. This is the message for a backup.
   std::string explain(const store::StoreError& error) const;

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "cli/backup/backup_folder.h"
-#include "inkmesh/access.h"
 #include "model/feed.h"
+#include "model/keep_rules.h"
 #include "model/removal_marks.h"
 #include "model/state_hash.h"
 
@@ -34,8 +34,8 @@ RangeSet by_epoch(const RangeSet& forgotten) {
 
 }  // namespace
 
-BackupUpkeep::BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us,
-                           const ShowProgress& show)
+BackupUpkeep::BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::TableStore& store,
+                           TimeUs now_us, const ShowProgress& show)
     : call_(call), cluster_(cluster), store_(store), now_us_(now_us), show_(show) {
   for (const auto& [node, quality] : cluster.nodes) {
     if (quality != SurveyAnswer::Quality::none) sources_.push_back(node);
@@ -118,9 +118,8 @@ void BackupUpkeep::review(const std::vector<Channel>& channels) {
 /// Documents, files and the deletions have no history.
 KeepRule BackupUpkeep::rule_of(const Channel& channel) const {
   if (!valid_client_channel(channel)) return {channel, 0, 0, 0, 0};
-  const auto applies = [&channel](const KeepRule& rule) { return matches(rule.channels, channel); };
-  const auto rule = std::find_if(cluster_.keep.begin(), cluster_.keep.end(), applies);
-  return rule == cluster_.keep.end() ? KeepRule() : *rule;
+  const KeepRule* const rule = core::keep_rule_for(cluster_.keep, channel);
+  return rule == nullptr ? KeepRule() : *rule;
 }
 
 Compact BackupUpkeep::compaction_of(const Channel& channel) const {
@@ -191,7 +190,7 @@ void BackupUpkeep::add_holes(const Stroke& gap, Seq after, const RangeSet& forgo
   add_up_to(gap.seq);
 }
 
-/// The history is not replicated, so any node may have the only copy of a removed stroke.
+/// Nodes do not compare their histories, so any node may have the only copy of a removed stroke.
 void BackupUpkeep::fill_holes() {
   for (auto node = sources_.begin(); node != sources_.end();)
     node = fill_holes_from(*node) ? node + 1 : sources_.erase(node);

@@ -14,7 +14,7 @@ namespace inkmesh::cli {
 class BackupUpkeep {
  public:
   /// All must outlive the object. `cluster`: a roll call of all nodes. Those that have answered are asked for their history.
-  BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us,
+  BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::TableStore& store, TimeUs now_us,
                const ShowProgress& show);
 
   /// Returns the number of drawings and documents that it has erased. Throws what `call` and require_written() throw.
@@ -38,7 +38,7 @@ class BackupUpkeep {
 
   const CallCluster& call_;
   const BackupAnswer& cluster_;
-  store::Store& store_;
+  store::TableStore& store_;
   const TimeUs now_us_;
   const ShowProgress& show_;
   std::vector<NodeId> sources_;  ///< the nodes that still answer

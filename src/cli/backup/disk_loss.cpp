@@ -1,33 +1,32 @@
 #include "cli/backup/disk_loss.h"
 
 #include <algorithm>
-#include <exception>
 #include <iostream>
 #include <stdexcept>
+#include <vector>
 
 #include "cli/common/commands.h"
-#include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli {
 namespace {
 
-/// Nothing: no node answers. `resolves_us`: see LogsGiven::resolves_loss_us. During an upgrade, a balancer may pass some questions to a node
-/// of release 0.4.0, so UnknownQuestion is thrown only if no other question gets an answer.
-std::optional<TimeUs> ask_for_disk_loss(const CallCluster& call, TimeUs resolves_us) {
-  std::optional<TimeUs> latest_us;
-  std::exception_ptr refusal;
+struct LossAnswers {
+  std::optional<TimeUs> latest_us;  ///< nothing: no node has answered
+  std::vector<NodeId> whole;        ///< those that have answered, and need no resync
+};
+
+/// `resolves_us`: see LogsGiven::resolves_loss_us.
+LossAnswers ask_for_disk_loss(const CallCluster& call, TimeUs resolves_us) {
+  LossAnswers answers;
   for (const auto& [node, quality] : call({}).nodes) {
     if (quality == SurveyAnswer::Quality::none) continue;
-    try {
-      if (const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, resolves_us}))
-        latest_us = std::max(latest_us.value_or(0), answer->page.unresolved_loss_us);
-    } catch (const UnknownQuestion&) {
-      refusal = std::current_exception();
-    }
+    const auto answer = ask_node<Receipts>(call, node, LogsGiven{{}, resolves_us});
+    if (!answer) continue;
+    answers.latest_us = std::max(answers.latest_us.value_or(0), answer->page.unresolved_loss_us);
+    if (answer->is_whole) answers.whole.push_back(node);
   }
-  if (refusal && !latest_us) std::rethrow_exception(refusal);
-  return latest_us;
+  return answers;
 }
 
 TimeUs answered_loss(std::optional<TimeUs> loss_us) {
@@ -38,18 +37,21 @@ TimeUs answered_loss(std::optional<TimeUs> loss_us) {
 }  // namespace
 
 TimeUs resolve_disk_loss(const CallCluster& call, TimeUs since_us) {
-  return answered_loss(ask_for_disk_loss(call, since_us));
+  return answered_loss(ask_for_disk_loss(call, since_us).latest_us);
 }
 
 std::optional<TimeUs> unresolved_disk_loss(const CallCluster& call) {
-  return ask_for_disk_loss(call, 0);
+  return ask_for_disk_loss(call, 0).latest_us;
 }
 
-TimeUs disk_loss_before_backup(const CallCluster& call) {
+std::optional<TimeUs> disk_loss_before_backup(const CallCluster& call) {
   try {
-    return answered_loss(unresolved_disk_loss(call));
-  } catch (const UnknownQuestion&) {
-    return 0;
+    const LossAnswers answers = ask_for_disk_loss(call, 0);
+    if (answers.latest_us.value_or(0) != 0) return answers.latest_us;
+    if (!answers.whole.empty() && call({answers.whole}).complete) return 0;
+    return std::nullopt;
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
   }
 }
 
@@ -58,7 +60,7 @@ int run_give_up_any(const GiveUpArguments& arguments) {
     throw UsageError("expected `inkmesh give-up URL NODE...` or `inkmesh give-up URL --disk-loss`");
   if (!arguments.disk_loss) return run_give_up(arguments);
   Console console("give-up");
-  const CallCluster call = call_over_http(arguments.url, token_for(arguments.url, arguments.token, {}), console);
+  const CallCluster call = call_over_http(arguments.url, arguments.token, console);
   const TimeUs since_us = answered_loss(unresolved_disk_loss(call));
   if (since_us == 0) {
     std::cout << "No node that answers warns of lost disks.\n";

@@ -14,7 +14,8 @@ TimeUs resolve_disk_loss(const CallCluster& call, TimeUs since_us);
 /// The same time, without ending a warning. Nothing: no node answers.
 std::optional<TimeUs> unresolved_disk_loss(const CallCluster& call);
 
-/// For Manifest::after_loss_us. 0 also if the node runs release 0.4.0, which notices no losses. Any other failure throws.
-TimeUs disk_loss_before_backup(const CallCluster& call);
+/// For Manifest::after_loss_us, after a complete run. 0 only if the nodes that deny a loss have all acknowledged strokes: they then include
+/// one of the lost nodes, which knows of the loss by the end of its resync. Nothing: too few nodes have answered, or the requests have failed.
+std::optional<TimeUs> disk_loss_before_backup(const CallCluster& call);
 
 }  // namespace inkmesh::cli

@@ -6,6 +6,7 @@
 #include <functional>
 #include <vector>
 
+#include "inkmesh/history.h"
 #include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
 
@@ -33,6 +34,13 @@ class FolderLogs {
       if (page.size() < max) return heads;
     }
   }
+};
+
+/// A folder's logs with their history.
+class FolderHistory : public FolderLogs {
+ public:
+  /// Visits the strokes that compaction has moved from the log to the history, in order. Their ages are by the folder's own clock.
+  virtual void read_history(const StoredHead& log, const std::function<void(const AgedStroke&)>& visit) = 0;
 };
 
 }  // namespace inkmesh::cli

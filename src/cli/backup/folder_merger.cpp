@@ -19,7 +19,6 @@ constexpr std::size_t kOpenLogsMax = 4 * kEntriesMax;
 /// A round that only finds the homes, or only waits for a commit, makes no progress either.
 constexpr unsigned kIdleRoundsMax = 3;
 constexpr MonotonicMs kMergePauseMs = 2000;
-constexpr MonotonicMs kMergePatienceMs = 60'000;
 /// While all nodes answer, a resync ends by itself, but takes as long as its data needs.
 constexpr MonotonicMs kResyncPatienceMs = 3'600'000;
 
@@ -32,10 +31,8 @@ void name_drawing(std::set<Channel>& findings, const Channel& channel) {
   if (findings.size() < MergeReport::kNamesMax) findings.emplace(drawing_of(channel));
 }
 
-bool is_among(const RangeSet::Ranges& ranges, Seq seq) {
-  const auto range =
-      std::partition_point(ranges.begin(), ranges.end(), [seq](const NumberRange& one) { return one.last < seq; });
-  return range != ranges.end() && range->first <= seq;
+GivenLog end_of(const StoredHead& head) {
+  return {head.channel, head.origin, head.seq, head.running_hash};
 }
 
 template <typename Logs>
@@ -80,7 +77,7 @@ void FolderMerger::note_progress() {
 
 void FolderMerger::wait() {
   if (is_resyncing_ && do_all_answer_) resync_ms_ = std::min(clock_.now(), progress_ms_ + kResyncPatienceMs);
-  if (clock_.now() >= std::max(progress_ms_, resync_ms_) + kMergePatienceMs) throw std::runtime_error(obstacle_);
+  if (clock_.now() >= std::max(progress_ms_, resync_ms_) + clock_.patience_ms) throw std::runtime_error(obstacle_);
   show_(-1, "waiting, because " + obstacle_);
   clock_.sleep_for(kMergePauseMs);
   call_roll();
@@ -132,16 +129,61 @@ void FolderMerger::settle(const NodeId& node, const Logs& logs) {
   searched_ = {};
   for (std::size_t begin = 0; begin < logs.size(); begin += kEntriesMax) {
     LogsGiven heads;
-    for (std::size_t next = begin; next < std::min(logs.size(), begin + kEntriesMax); ++next) {
-      const StoredHead& head = logs[next]->head;
-      heads.logs.push_back({head.channel, head.origin, head.seq, head.running_hash});
-    }
+    for (std::size_t next = begin; next < std::min(logs.size(), begin + kEntriesMax); ++next)
+      heads.logs.push_back(end_of(logs[next]->head));
     const std::vector<LogReceipt> receipts = ask(node, std::move(heads));
     Logs unproven;
-    for (std::size_t next = 0; next < receipts.size(); ++next)
-      take_receipt(*logs[begin + next], receipts[next], unproven);
+    std::map<NodeId, Logs> by_writer;
+    for (std::size_t next = 0; next < receipts.size(); ++next) {
+      OpenLog& log = *logs[begin + next];
+      if (needs_writer(log, receipts[next])) {
+        by_writer[receipts[next].home].push_back(&log);
+      } else {
+        take_receipt(log, receipts[next], unproven);
+      }
+    }
     send_page();
     compare_strokes(node, compare_strokes(node, unproven, true), false);
+    for (const auto& [writer, of_writer] : by_writer)
+      ask_writer(writer, of_writer);
+  }
+}
+
+bool FolderMerger::needs_writer(const OpenLog& log, const LogReceipt& receipt) {
+  return receipt.state == ReceiptState::lacking && !receipt.home.empty() && !log.is_permitted;
+}
+
+/// A process that runs would use the numbers of a clone's strokes again, and the homes would take its own strokes for ones that they have.
+/// So they get from the folder only what that process has numbered, and no longer has.
+void FolderMerger::ask_writer(const NodeId& writer, const Logs& logs) {
+  if (!std::binary_search(answering_.begin(), answering_.end(), writer)) {
+    obstacle_ = "the folder has strokes of " + writer + " that the cluster lacks, and " + writer +
+                " does not answer. If it still runs, it may give their numbers to other strokes. Start it, or replace "
+                "or remove it";
+    return;
+  }
+  LogsGiven heads;
+  for (const OpenLog* const log : logs)
+    heads.logs.push_back(end_of(log->head));
+  std::vector<LogReceipt> receipts;
+  try {
+    receipts = ask(writer, std::move(heads));
+  } catch (const NodeFailed&) {
+    return;  // only these logs wait for it
+  }
+  for (std::size_t next = 0; next < logs.size(); ++next) {
+    OpenLog& log = *logs[next];
+    const LogReceipt& receipt = receipts[next];
+    const bool is_home = receipt.state != ReceiptState::elsewhere;
+    if (receipt.state == ReceiptState::forked) {
+      finish(log, &report_.forked);
+    } else if (receipt.head >= log.head.seq) {
+      // The homes get these from the writer. With `replicas: 0`, the node that was asked first never would.
+      if (is_home && log.head.channel != kDeletionsChannel) log.node = writer;
+    } else if (!is_home || receipt.state == ReceiptState::lacking) {
+      log.is_permitted = true;
+      note_progress();
+    }
   }
 }
 
@@ -277,7 +319,7 @@ bool FolderMerger::give_lost(OpenLog& log, const RangeSet::Ranges& lost) {
   const RangeSet& forgotten = forgotten_in(log.head.channel);
   bool has_any = false;
   folder_.read(log.head, [&](const StrokePtr& stroke) {
-    if (stroke->gap == nullptr && is_among(lost, stroke->seq) &&
+    if (stroke->gap == nullptr && RangeSet::has(lost, stroke->seq) &&
         !core::is_forgotten(forgotten, stroke->origin, stroke->seq)) {
       has_any = true;
       add_to_page(log, stroke, core::kUnknownHash);
@@ -359,7 +401,7 @@ void FolderMerger::send_page() {
     if (receipt.state == ReceiptState::forked) finish(*logs[next], &report_.forked);
     if (receipt.head < given.last()) logs[next]->is_interrupted = true;
     // A lost stroke that comes back counts once the node no longer asks for it.
-    if (logs[next]->is_interrupted || is_among(receipt.lost, given.last())) continue;
+    if (logs[next]->is_interrupted || RangeSet::has(receipt.lost, given.last())) continue;
     report_.strokes += given.strokes.size();
     for (const StrokePtr& stroke : given.strokes)
       report_.bytes += stroke->data.size();
@@ -374,7 +416,7 @@ std::vector<LogReceipt> FolderMerger::ask(const NodeId& node, LogsGiven given) {
   const std::size_t asked = given.logs.size();
   auto answer = ask_node<Receipts>(call_, node, std::move(given));
   if (!answer || answer->page.refusal != Receipts::Refusal::none) {
-    obstacle_ = node + " " + (answer ? obstacle_of(answer->page.refusal) : "does not answer, or runs release 0.4.0");
+    obstacle_ = node + " " + (answer ? obstacle_of(answer->page.refusal) : "does not answer");
     is_resyncing_ = is_resyncing_ || (answer && answer->page.refusal == Receipts::Refusal::resyncing);
     throw NodeFailed();
   }

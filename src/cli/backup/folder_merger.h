@@ -1,5 +1,6 @@
 // Gives the logs of a folder to a running cluster: the mirror of BackupCopier. It tells a home of each channel how far the folder's log
 // goes, sends the strokes that the home lacks, and asks again until a quorum has them. core/sync/merges.h is the node's side.
+// A log whose origin may still run is extended only after that origin has been asked, because the folder may come from its clone.
 //
 // It holds some thousand heads and one page of strokes in memory, and keeps nothing that a second run would need.
 #pragma once
@@ -24,7 +25,8 @@ struct MergeReport {
 
   std::uint64_t strokes = 0;  ///< that the cluster has taken, counting a gap as one
   std::uint64_t bytes = 0;    ///< of their data
-  std::set<Channel> forked;   ///< drawings in which the cluster has other strokes under the folder's numbers
+  std::set<Channel>
+      forked;  ///< drawings in which the cluster has other strokes under the folder's numbers, or will have
   std::set<Channel> damaged;  ///< drawings with strokes that the cluster lacks and the folder cannot give
   std::set<Channel>
       unfilled;  ///< drawings with strokes that the folder has, and that the cluster has lost and cannot take back
@@ -35,6 +37,7 @@ class FolderMerger {
   struct Clock {
     std::function<MonotonicMs()> now;
     std::function<void(MonotonicMs)> sleep_for;
+    MonotonicMs patience_ms = 60'000;  ///< how long the merge waits without progress
   };
 
   /// All must outlive the object.
@@ -42,7 +45,7 @@ class FolderMerger {
       : call_(call), folder_(folder), show_(show), clock_(clock) {}
 
   /// Returns once a quorum has every log, or the cluster has deleted its channel, or the report names it. Throws std::runtime_error with
-  /// the obstacle after a minute without progress, and what `call` and the folder throw.
+  /// the obstacle after Clock::patience_ms without progress, and what `call` and the folder throw.
   MergeReport run();
 
  private:
@@ -52,6 +55,7 @@ class FolderMerger {
     bool is_done = false;
     bool is_interrupted = false;  ///< the node has not taken a page, so it would not take the next one either
     bool has_losses = false;      ///< the cluster has gaps in place of lost strokes
+    bool is_permitted = false;    ///< the log's origin has ended, or has numbered these strokes and dropped its copy
     bool is_compared = false;     ///< the cluster's strokes are not those of a fork
     /// Once a node has taken back lost strokes: the nodes that have yet to be offered them, from the last one on.
     std::optional<std::vector<NodeId>> unvisited = {};
@@ -64,6 +68,8 @@ class FolderMerger {
   void make_round(std::deque<OpenLog>& open);
   bool give_deletions(const NodeId& node);
   void settle(const NodeId& node, const Logs& logs);
+  static bool needs_writer(const OpenLog& log, const LogReceipt& receipt);
+  void ask_writer(const NodeId& writer, const Logs& logs);
   void take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& unproven);
   void take_stored(OpenLog& log, const LogReceipt& receipt, Logs& unproven);
   bool visit_next(OpenLog& log);

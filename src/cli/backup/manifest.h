@@ -17,6 +17,9 @@ namespace inkmesh::cli {
 inline constexpr const char* kManifestEntry = "backup";
 
 struct Manifest {
+  /// For `after_loss_us`: the nodes have not reported whether there was a loss.
+  static constexpr TimeUs kUnknownLoss = 1;
+
   std::uint64_t cluster = 0;  ///< ClusterId::value; 0: nothing was copied yet
   TimeUs began_us = 0;        ///< the start of the last run
   TimeUs complete_us = 0;     ///< the start of the last run that has copied everything; 0: there was none
@@ -25,7 +28,8 @@ struct Manifest {
   // Losses stay here until a run has reported them at its end, so a run that is interrupted does not hide them.
   std::uint64_t unreported_lost = 0;  ///< a part of `lost`
   std::set<NodeId> reset = {};        ///< nodes whose stores are not those that earlier runs have read
-  /// DiskLoss::since_us of a loss that came before the first complete run, so that this backup may lack the same strokes. 0: none.
+  /// DiskLoss::since_us of a loss that came before the first complete run, so that this backup may lack the same strokes. 0: a
+  /// complete run has found the cluster without such a warning.
   TimeUs after_loss_us = 0;
 
   MetaEntry entry() const;

@@ -8,13 +8,16 @@
 #include <cstring>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
+#include "cli/admin/status_answers.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
+#include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
 #include "inkmesh/node_state.h"
@@ -29,11 +32,14 @@ namespace {
 namespace fs = std::filesystem;
 
 /// The store is made here and then moved. A node does not start while this folder exists, so a restore that fails leaves it behind, but
-/// empty: the node would otherwise start without its data.
+/// empty: the node would otherwise start without its data. A restore that is refused withdraws it.
 class StagingFolder {
  public:
   explicit StagingFolder(const std::string& store_folder) : path(store_folder + store::kRestoringFolder) {
     if (fs::is_symlink(path)) fs::remove(path);  // it would lead the next steps into another folder
+    for (fs::path folder = path; !folder.empty() && !fs::exists(fs::symlink_status(folder));
+         folder = folder.parent_path())
+      created_.push_back(folder);
     fs::create_directories(path);
     lock_ = Descriptor(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!lock_ || flock(lock_.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -54,9 +60,19 @@ class StagingFolder {
   StagingFolder(const StagingFolder&) = delete;
   StagingFolder& operator=(const StagingFolder&) = delete;
 
+  /// Removes the folders that this command has created, unless a node has written to them.
+  void withdraw() const {
+    if (created_.empty()) return;
+    fs::remove_all(path);
+    std::error_code is_in_use;
+    for (const fs::path& folder : created_)
+      fs::remove(folder, is_in_use);
+  }
+
   const std::string path;
 
  private:
+  std::vector<fs::path> created_;  ///< from the innermost one on
   Descriptor lock_;
 };
 
@@ -114,7 +130,12 @@ void install(const StagingFolder& staging, const std::string& folder) {
   if (geteuid() == 0 && (stat(folder.c_str(), &owner) != 0 || chown(file.c_str(), owner.st_uid, owner.st_gid) != 0))
     throw std::runtime_error(file + " cannot be given to the owner of its folder: " + std::strerror(errno));
   fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write);
-  require_no_store(folder);
+  try {
+    require_no_store(folder);
+  } catch (const UsageError&) {
+    staging.withdraw();
+    throw;
+  }
   fs::create_hard_link(file, folder + "/data.mdb");
   store::flush_names(folder);
   fs::remove_all(staging.path);
@@ -125,18 +146,26 @@ void install(const StagingFolder& staging, const std::string& folder) {
 
 int run_restore(const RestoreArguments& arguments) {
   if (!arguments.url.empty() && arguments.node.empty()) return run_restore_into_cluster(arguments);
+  if (arguments.node.empty() && arguments.config.empty() && config_of_service()) {
+    RestoreArguments on_server = arguments;
+    on_server.config = kServiceConfig;
+    const std::vector<std::string> urls = urls_of(config::load_cluster(on_server.config));
+    const std::string token = token_for({}, arguments.token, on_server.config);
+    on_server.url = first_answering(urls, [&token](const std::string& url) { ask_one_node(parse_url(url), token); });
+    return run_restore_into_cluster(on_server);
+  }
   if (!arguments.url.empty() || arguments.config.empty() || arguments.node.empty())
     throw UsageError("expected `inkmesh restore FOLDER URL` or `inkmesh restore FOLDER --config FILE --node ID`");
   const ClusterConfig cluster = config::load_cluster(arguments.config);
   require_node(cluster, arguments.config, arguments.node);
   const std::string folder = store_folder(cluster, arguments.node);
   require_no_store(folder);
-  const StagingFolder staging(folder);
   Console console("restore");
   BackupFolder backup(arguments.folder, BackupFolder::Use::read, console);
   const std::string damage = check_before_restore(backup, cluster.storage.map_size_bytes, console);
   const std::string damaged = backup.data_path() + " is " + damage;
 
+  const StagingFolder staging(folder);
   copy_with_progress(backup.data_path(), staging.path + "/data.mdb", progress_on(console));
   Manifest manifest;
   try {
@@ -144,6 +173,7 @@ int run_restore(const RestoreArguments& arguments) {
   } catch (const store::StoreError& error) {
     console.clear();
     if (damage.empty()) throw;
+    staging.withdraw();
     throw std::runtime_error(damaged + ", and nothing was restored (" + without_remedy(error.what(), folder) +
                              "). Use an older generation");
   }

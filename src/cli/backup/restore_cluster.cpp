@@ -1,14 +1,15 @@
 // inkmesh restore FOLDER URL: merges a backup, or a stopped node's store, into a running cluster.
 #include <algorithm>
-#include <functional>
 #include <iostream>
 #include <set>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "cli/backup/disk_loss.h"
+#include "cli/backup/loss_verdict.h"
 #include "cli/backup/merge_command.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
@@ -68,9 +69,11 @@ Overlap find_overlap(const CallCluster& call, FolderLogs& folder, const ShowProg
 }
 
 /// Another cluster's folder is the usual case after all disks were lost. Otherwise it may be a mistake that deletes drawings.
-void confirm_foreign(const RestoreArguments& arguments, const Overlap& overlap) {
+void confirm_foreign(const RestoreArguments& arguments, const StoppedStore& folder, const Overlap& overlap) {
   std::cout << arguments.folder
-            << " comes from another cluster. That is expected if this cluster has lost all its disks.\n"
+            << (folder.is_damaged() && folder.cluster() == 0
+                    ? " is damaged, and no longer says which cluster it comes from.\n"
+                    : " comes from another cluster. That is expected if this cluster has lost all its disks.\n")
             << "Restoring it cannot be undone. It would:\n"
             << "- add its drawings and documents to those of this cluster\n";
   if (!overlap.joined.empty())
@@ -89,10 +92,11 @@ void confirm_foreign(const RestoreArguments& arguments, const Overlap& overlap) 
 /// Returns the exit code.
 int report_outcome(const std::string& path, const StoppedStore& folder, const MergeReport& report, Console& console) {
   if (!report.forked.empty()) {
-    console.warn("SOME STROKES WERE NOT RESTORED in " + some_drawings(report.forked) +
-                 ", because the cluster has other strokes under the same numbers. A running machine was cloned or "
-                 "rolled back: see 'A fork' in docs/operating/monitoring.md. Keep " +
-                 path);
+    console.warn(
+        "SOME STROKES WERE NOT RESTORED in " + some_drawings(report.forked) +
+        ", because the cluster has other strokes under the same numbers, or a running node has yet to use those "
+        "numbers. A running machine was cloned or rolled back: see 'A fork' in docs/operating/monitoring.md. Keep " +
+        path);
   }
   if (!report.unfilled.empty()) {
     console.warn("STROKES MAY BE MISSING in " + some_drawings(report.unfilled) +
@@ -123,54 +127,108 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
   return kOk;
 }
 
-/// A successful `restore` ends the warning about lost disks, but only about a loss that the nodes had noticed before it began.
-int restore_and_resolve(const CallCluster& call, const StoppedStore& folder, const std::function<int()>& restore,
-                        Console& console) {
-  // Nodes that are still starting do not answer. Their loss then counts as one that they notice during the restore.
-  for (TimeUs loss_us = unresolved_disk_loss(call).value_or(0);;) {
-    if (const int code = restore(); code != kOk) return code;
-    if (loss_us != 0 && folder.manifest() && folder.manifest()->after_loss_us == loss_us) {
-      console.warn(
-          "STROKES MAY STILL BE MISSING, because no run of this backup was complete before the disks were lost. "
-          "Restore a generation from before the loss");
-      return kCannotTell;
-    }
-    const TimeUs left_us = resolve_disk_loss(call, loss_us);
-    if (left_us == 0) {
-      if (loss_us != 0)
-        console.say(
-            "the warning about lost disks has ended. Strokes drawn between the last backup before the loss and the "
-            "loss may stay missing");
-      return kOk;
-    }
-    console.say("the nodes have noticed lost disks meanwhile, so the folder is compared again");
-    loss_us = left_us;
+/// One run of the command.
+class RestoreCommand {
+ public:
+  explicit RestoreCommand(const RestoreArguments& arguments)
+      : arguments_(arguments),
+        token_(token_for(arguments.url, arguments.token, arguments.config)),
+        call_(call_over_http(arguments.url, token_, console_)),
+        older_(name_older_nodes(arguments.url, token_, console_)),
+        cluster_(call_({})),  // a wrong address or token fails before the folder is checked
+        show_(interruptible_progress(console_)),
+        folder_(arguments.folder, console_, show_) {}
+
+  int run() {
+    return folder_.cluster() == cluster_.cluster ? restore_and_resolve() : restore_foreign();
   }
-}
+
+ private:
+  /// Returns the exit code.
+  int restore() {
+    const MergeReport report = merge_folder(call_, folder_, console_, show_, older_);
+    strokes_ += report.strokes;
+    const std::string older = nodes_without_history(ask_statuses(arguments_.url, token_));
+    // The drawings are whole without their history, so the exit code does not depend on it.
+    if (const std::string obstacle = merge_history(call_, folder_, report, console_, show_, older); !obstacle.empty()) {
+      console_.warn("THE HISTORY OF ERASED STROKES WAS NOT RESTORED COMPLETELY, because " + obstacle +
+                    ". Keep the folder, and run the command again when that has changed");
+    }
+    return report_outcome(arguments_.folder, folder_, report, console_);
+  }
+
+  int restore_foreign() {
+    const Overlap overlap = find_overlap(call_, folder_, show_);
+    console_.clear();
+    if (!overlap.is_empty) confirm_foreign(arguments_, folder_, overlap);
+    const int code = restore();
+    if (!ask_loss(0).nodes.empty())
+      console_.warn("the warning about lost disks stays, because another cluster's folder cannot have those strokes");
+    if (folder_.manifest() && folder_.manifest()->complete_us != 0) {
+      console_.say("what was drawn in the old cluster after " + backup_time_text(folder_.manifest()->complete_us) +
+                   " may be missing");
+    }
+    if (folder_.manifest())
+      console_.say("this cluster has another id than the backup, so its next backup needs a new folder");
+    return code;
+  }
+
+  /// A restore can end the warning about lost disks only for a loss that the nodes had noticed before it began.
+  int restore_and_resolve() {
+    // Nodes that are still starting do not answer. Their loss then counts as one that they notice during the restore.
+    for (TimeUs loss_us = unresolved_disk_loss(call_).value_or(0);;) {
+      if (const int code = restore(); code != kOk) return code;
+      if (const std::string why = loss_us == 0 ? "" : why_warning_stays(loss_us); !why.empty()) {
+        console_.warn("STROKES MAY STILL BE MISSING, because " + why +
+                      ". If nothing is left to restore, end the warning about lost disks with: inkmesh give-up " +
+                      without_secrets(arguments_.url) + " --disk-loss");
+        return kCannotTell;
+      }
+      const TimeUs left_us = resolve_disk_loss(call_, loss_us);
+      if (left_us == 0) {
+        if (loss_us != 0) say_what_may_stay_missing(loss_us);
+        return kOk;
+      }
+      console_.say("the nodes have noticed lost disks meanwhile, so the folder is compared again");
+      loss_us = left_us;
+    }
+  }
+
+  LossFacts ask_loss(TimeUs loss_us) const {
+    const TimeUs asked_us = wall_us();
+    const NodeStatuses statuses = ask_statuses(arguments_.url, token_);
+    return loss_facts(loss_us, cluster_.ack, statuses, asked_us, wall_us());
+  }
+
+  std::string why_warning_stays(TimeUs loss_us) const {
+    const LossFacts loss = ask_loss(loss_us);
+    return folder_.manifest() ? why_loss_remains(*folder_.manifest(), loss)
+                              : why_loss_remains(folder_.facts(), strokes_, loss);
+  }
+
+  void say_what_may_stay_missing(TimeUs loss_us) {
+    console_.say("the warning about lost disks has ended. Strokes drawn between " +
+                 (folder_.manifest()
+                      ? "the last backup before the loss, at " + backup_time_text(folder_.manifest()->complete_us) + ","
+                      : "this store's last write") +
+                 " and the loss may stay missing. The nodes noticed the loss at " + backup_time_text(loss_us));
+  }
+
+  const RestoreArguments& arguments_;
+  Console console_{"restore"};
+  const std::string token_;
+  const CallCluster call_;
+  const std::string older_;  ///< see older_nodes()
+  const BackupAnswer cluster_;
+  const ShowProgress show_;
+  StoppedStore folder_;
+  std::uint64_t strokes_ = 0;  ///< that the cluster has taken
+};
 
 }  // namespace
 
 int run_restore_into_cluster(const RestoreArguments& arguments) {
-  Console console("restore");
-  const CallCluster call =
-      call_over_http(arguments.url, token_for(arguments.url, arguments.token, arguments.config), console);
-  const std::uint64_t cluster = call({}).cluster;  // a wrong address or token fails before the folder is checked
-  const ShowProgress show = interruptible_progress(console);
-  StoppedStore folder(arguments.folder, console, show);
-  const bool is_foreign = folder.cluster() != cluster;
-  if (is_foreign) {
-    const Overlap overlap = find_overlap(call, folder, show);
-    console.clear();
-    if (!overlap.is_empty) confirm_foreign(arguments, overlap);
-  }
-  const auto restore = [&] {
-    return report_outcome(arguments.folder, folder, merge_folder(call, folder, console, show), console);
-  };
-  // Another cluster's folder cannot have what this cluster has lost.
-  const int code = is_foreign ? restore() : restore_and_resolve(call, folder, restore, console);
-  if (is_foreign && folder.manifest())
-    console.say("this cluster has another id than the backup, so its next backup needs a new folder");
-  return code;
+  return RestoreCommand(arguments).run();
 }
 
 }  // namespace inkmesh::cli

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -20,6 +21,9 @@
 #include "base/text.h"
 #include "cli/common/usage_error.h"
 #include "inkmesh/node_state.h"
+#include "model/disk_loss_entry.h"
+#include "model/witnessed_entry.h"
+#include "node/status/backup_record.h"
 #include "store/file_repair.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/lmdb/map_access.h"
@@ -110,6 +114,17 @@ bool is_intact(store::StoreFile& file, const ShowProgress& show) {
   }
 }
 
+StoreFacts facts_in(std::map<std::string, std::string> meta) {
+  // The store marks itself when it is opened as a copy, which says nothing about the node that wrote it.
+  if (meta[kCompleteMark] == name_of(ResyncReason::copied)) meta.erase(kCompleteMark);
+  const NodeState state = load_state(meta);
+  const DiskLoss loss = core::decode_loss(meta[core::kDiskLossEntry]);
+  const bool has_resynced = state.complete_for != 0 || state.resync_reason == ResyncReason::other_list;
+  return {{},
+          has_resynced && (loss.since_us == 0 || loss.is_resolved),
+          node::BackupRecord::decode(meta[node::BackupRecord::kEntry]).time_s * 1'000'000};
+}
+
 }  // namespace
 
 void copy_with_progress(const std::string& from, const std::string& to, const ShowProgress& show) {
@@ -177,9 +192,11 @@ void StoppedStore::prepare(const std::string& folder, const NodeId& node, const 
       std::map<std::string, std::string> meta = opened.store->meta();
       if (!meta[kManifestEntry].empty()) manifest_ = decode_manifest(meta[kManifestEntry]);
       cluster_ = manifest_ ? manifest_->cluster : load_state(meta).cluster.value;
+      facts_ = facts_in(meta);
     }
     Descriptor lock = store::lock_folder(folder);
     if (!is_intact(file_.emplace(path), show) && !is_checked) continue;
+    facts_.node = file_->owner();
     if (!node.empty()) lock_ = std::move(lock);
     return;
   }
@@ -195,6 +212,16 @@ std::vector<StoredHead> StoppedStore::heads_after(const Channel& channel, const 
 
 void StoppedStore::read(const StoredHead& log, const std::function<bool(const StrokePtr&)>& visit) {
   file_->read_records(log.channel, log.origin, visit);
+}
+
+void StoppedStore::read_history(const StoredHead& log, const std::function<void(const AgedStroke&)>& visit) {
+  constexpr TimeUs minute_us = 60'000'000;
+  // A backup counts its time from 1970.
+  const std::uint64_t now =
+      core::witnessed_minutes_in(file_->meta(core::kWitnessedEntry)).value_or(wall_us() / minute_us);
+  file_->read_history(log.channel, log.origin, [&](const StrokePtr& stroke, std::uint64_t removed_at) {
+    visit({stroke, now - std::min(now, removed_at)});
+  });
 }
 
 }  // namespace inkmesh::cli

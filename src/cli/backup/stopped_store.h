@@ -8,10 +8,11 @@
 #include "base/descriptor.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/folder_logs.h"
+#include "cli/backup/loss_verdict.h"
 
 namespace inkmesh::cli {
 
-class StoppedStore final : public FolderLogs {
+class StoppedStore final : public FolderHistory {
  public:
   /// Leaves the folder as it is. An intact backup is read where it is. A node's store needs its write-ahead log replayed, and a damaged
   /// file a repair, so these are first copied to $TMPDIR or /var/tmp. Throws UsageError or std::runtime_error with the remedy.
@@ -22,6 +23,7 @@ class StoppedStore final : public FolderLogs {
   std::uint64_t count() const override;
   std::vector<StoredHead> heads_after(const Channel& channel, const Origin& origin, std::size_t max) override;
   void read(const StoredHead& log, const std::function<bool(const StrokePtr&)>& visit) override;
+  void read_history(const StoredHead& log, const std::function<void(const AgedStroke&)>& visit) override;
 
   /// ClusterId::value; 0: the folder does not say.
   std::uint64_t cluster() const {
@@ -30,6 +32,10 @@ class StoppedStore final : public FolderLogs {
   /// Nothing unless the folder is a backup.
   const std::optional<Manifest>& manifest() const {
     return manifest_;
+  }
+  /// Only for a node's store.
+  const StoreFacts& facts() const {
+    return facts_;
   }
   /// Records could not be read, so even whole logs may be missing.
   bool is_damaged() const {
@@ -45,6 +51,7 @@ class StoppedStore final : public FolderLogs {
   std::optional<store::StoreFile> file_;
   std::uint64_t cluster_ = 0;
   std::optional<Manifest> manifest_;
+  StoreFacts facts_;
   bool is_damaged_ = false;
 };
 

@@ -10,7 +10,7 @@
 #include "base/reserved_names.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
-#include "yjs/room_name.h"
+#include "services/yjs/room_name.h"
 
 namespace inkmesh::cli {
 namespace {

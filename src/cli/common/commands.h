@@ -56,6 +56,13 @@ struct InitArguments {
   std::string name;
   std::vector<std::string> servers;
   std::vector<std::string> balancers;  ///< empty: the first server, or those of the cluster file
+  std::vector<std::string> new_keys;   ///< the nodes that get one
+};
+
+struct ApplyArguments {
+  std::string folder;
+  std::string user;  ///< for ssh; empty: its own choice
+  bool yes = false;
 };
 
 struct KeygenArguments {
@@ -139,6 +146,7 @@ struct ChannelArguments {
 struct TailArguments : ChannelArguments {
   std::optional<std::uint64_t> since;
   std::optional<std::uint64_t> last;
+  std::string before;  ///< with `last`: where an earlier run has ended. Empty: at the newest stroke
   bool live = false;
   std::string cursor;
   bool once = false;
@@ -175,8 +183,9 @@ struct ListArguments : ListingArguments {
   bool drawings = false;   ///< and no documents
   bool documents = false;  ///< and no drawings
   bool connections = false;
-  std::string channel;  ///< that the connections have open, in any form of CHANNEL; empty: any or none
-  std::string user;     ///< of the connections; empty: any or none
+  unsigned largest = 0;  ///< only so many, by size; 0: all, by name
+  std::string channel;   ///< that the connections have open, in any form of CHANNEL; empty: any or none
+  std::string user;      ///< of the connections; empty: any or none
 };
 
 struct ChangesArguments : ListingArguments {
@@ -194,6 +203,9 @@ struct BackupArguments {
   std::string config;      ///< with it, the only argument may be the folder, too
   std::string warn_after;  ///< such as 36h, or never; empty: as the last run that named it
   bool quiet = false;
+  bool nightly = false;           ///< all settings come from the environment
+  bool check_generation = false;  ///< `url` is empty, or the folder in which the generation stays
+  bool counts = true;             ///< false: the nodes are not told, because the backup has yet to be saved
 };
 
 struct RestoreArguments {
@@ -222,6 +234,7 @@ int run_node(const NodeArguments& arguments);
 int run_dev(const DevArguments& arguments);
 int run_check(const CheckArguments& arguments);
 int run_init(const InitArguments& arguments);
+int run_apply(const ApplyArguments& arguments);
 int run_keygen(const KeygenArguments& arguments);
 int run_token(const TokenArguments& arguments);
 int run_invite(const InviteArguments& arguments);
@@ -240,6 +253,8 @@ int run_list(const ListArguments& arguments);
 int run_changes(const ChangesArguments& arguments);
 int run_backup(const BackupArguments& arguments);
 int run_backup_check(const BackupArguments& arguments);
+int run_nightly_backup();
+int run_generation_check(const BackupArguments& arguments);
 int run_restore(const RestoreArguments& arguments);
 int run_restore_into_cluster(const RestoreArguments& arguments);
 int run_retire(const RetireArguments& arguments);

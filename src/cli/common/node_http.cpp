@@ -6,7 +6,9 @@
 #include "access/encoding.h"
 #include "base/cluster_config.h"
 #include "cli/common/json_slice.h"
+#include "cli/common/uncoded_answers.h"
 #include "http_client/request.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -85,6 +87,13 @@ std::string HttpAnswer::message() const {
   return error ? error->text("message") : "";
 }
 
+std::optional<ProblemCode> HttpAnswer::problem() const {
+  const auto error = slice_object(body);
+  if (!error) return std::nullopt;
+  const std::string name = error->text("problem");
+  return name.empty() ? recognize_refusal(status, error->text("message")) : problem_named(name);
+}
+
 std::string refusal_of(const HttpAnswer& answer, const std::string& url, const std::string& action,
                        const std::string& needs) {
   const std::string message = answer.message();
@@ -130,7 +139,8 @@ std::string login_header(const NodeUrl& url) {
 
 void throw_explained(const http_client::Failure& failure, const NodeUrl& url) {
   using Cause = http_client::Failure::Cause;
-  if (failure.cause() == Cause::other) throw failure;
+  if (failure.cause() != Cause::certificate_expired && failure.cause() != Cause::certificate_not_yet_valid)
+    throw failure;
   throw CertificateOutOfDate(format_address(url.address), failure.cause() == Cause::certificate_expired);
 }
 

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <stdexcept>
 #include <string>
 
 #include "cli/common/node_url.h"
+#include "inkmesh/problem.h"
 
 namespace inkmesh::cli {
 
@@ -30,6 +32,8 @@ struct HttpAnswer {
   std::string message() const;
   /// The protocol's code of an error; empty: none.
   std::string code() const;
+  /// What tells an error from others with the same code. Nothing for most errors.
+  std::optional<ProblemCode> problem() const;
 };
 
 /// Why a node refuses a request that needs the right admin, and what to do. `action`: such as "delete drawings". `needs`: such as

@@ -4,23 +4,29 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstring>
 #include <filesystem>
 #include <iostream>
 #include <optional>
+#include <set>
+#include <sstream>
 #include <stdexcept>
 
 #include "access/key_file.h"
 #include "access/openssl.h"
+#include "access/sign_in.h"
 #include "access/token.h"
 #include "access/token_keys.h"
 #include "base/clock.h"
 #include "base/cluster_config.h"
+#include "base/ip_network.h"
 #include "base/json_writer.h"
 #include "cli/common/node_http.h"
 #include "cli/common/node_url.h"
 #include "cli/common/service.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
+#include "http_client/probe.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -45,6 +51,27 @@ std::optional<ClusterConfig> config_of_service() {
   return std::nullopt;
 }
 
+std::optional<std::string> admin_url_of(const NodeSettings& node) {
+  const std::optional<Address> admin = config::direct_admin_address(node);
+  return admin ? std::optional("http://" + format_address(*admin)) : std::nullopt;
+}
+
+std::vector<std::string> installed_balancers(const ClusterConfig& cluster, const std::string& text) {
+  std::set<std::string> exempt;
+  std::string words = text;
+  std::replace_if(
+      words.begin(), words.end(), [](char c) { return std::strchr("[]\"',", c) != nullptr; }, ' ');
+  std::istringstream stream(words);
+  for (std::string word; stream >> word;) {
+    const auto network = word.find('/') == std::string::npos ? std::nullopt : parse_network(word);
+    if (network) exempt.insert(format_network(*network));
+  }
+  std::vector<std::string> hosts = http_client::balancers_of(cluster);
+  const auto is_exempt = [&exempt](const std::string& host) { return exempt.count(host) != 0; };
+  hosts.erase(std::remove_if(hosts.begin(), hosts.end(), is_exempt), hosts.end());
+  return hosts;
+}
+
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except) {
   std::vector<std::string> urls;
   const auto add = [&urls](std::string url) {
@@ -57,9 +84,13 @@ std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& exc
   }
   for (const NodeSettings& node : cluster.nodes) {
     if (node.id == except) continue;
-    if (!config::is_wildcard(node.client.listen)) add(scheme + format_address(node.client.listen));
+    if (!config::is_wildcard(node.client.listen)) {
+      add(scheme + format_address(node.client.listen));
+    } else if (!node.client_url.empty()) {
+      add(scheme + format_address(config::direct_client_address(node)));
+    }
     // Without tokens, nodes list their drawings only there.
-    if (!cluster.auth && node.admin && !config::is_wildcard(*node.admin)) add("http://" + format_address(*node.admin));
+    if (const auto admin = admin_url_of(node); admin && !cluster.auth) add(*admin);
   }
   return urls;
 }
@@ -84,10 +115,12 @@ std::string own_admin_token(const ClusterConfig& cluster) {
     return key.algorithm == TokenAlgorithm::hs256 && ::access(key.file.c_str(), R_OK) == 0;
   });
   if (secret == keys.end()) return {};
-  constexpr std::uint64_t day_s = 86'400;
-  const auto now = static_cast<std::uint64_t>(wall_s());
+  const std::int64_t now = wall_s();
   JsonWriter claims;
-  claims.begin_object().member("aud", cluster.auth->audience).member("iat", now).member("exp", now + day_s);
+  claims.begin_object()
+      .member("aud", cluster.auth->audience)
+      .member("iat", now)
+      .member("exp", now + access::kSecondsOfDay);
   claims.key("channels").begin_object().member("*", "admin").end_object();
   const auto signing = access::checking_keys(TokenAlgorithm::hs256, access::read_file(secret->file));
   return access::sign_token(claims.end_object().take(), signing.keys.front().signature, secret->id);

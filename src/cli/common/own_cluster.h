@@ -13,6 +13,13 @@ namespace inkmesh::cli {
 /// The service's cluster file. Nothing if this user cannot read it, or it has mistakes: the command was not asked to use it.
 std::optional<ClusterConfig> config_of_service();
 
+/// The machines in `trusted_proxies` that run the HAProxy of `inkmesh init`. `text`: of the cluster file, which exempts an address by writing
+/// it as a network, such as 10.0.0.2/32.
+std::vector<std::string> installed_balancers(const ClusterConfig& cluster, const std::string& text);
+
+/// Nothing if the node has no admin address.
+std::optional<std::string> admin_url_of(const NodeSettings& node);
+
 /// Addresses at which the cluster may answer an operator, each once. Those that only lead to the node `except` are left out.
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except = {});
 

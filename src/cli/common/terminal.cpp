@@ -74,15 +74,6 @@ std::string one_decimal(double value) {
   return text.data();
 }
 
-std::string size_text(std::uint64_t bytes) {
-  constexpr std::array kUnits = {" KiB", " MiB", " GiB", " TiB"};
-  double value = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; value >= 1024 && unit + 1 < kUnits.size(); ++unit)
-    value /= 1024;
-  return one_decimal(value) + kUnits[unit];
-}
-
 EscapedOutput::EscapedOutput(std::ostream& stream) : stream_(stream), target_(*stream.rdbuf(this)) {}
 
 EscapedOutput::~EscapedOutput() {

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/size_text.h"
+
 namespace inkmesh::cli {
 
 /// Text in aligned columns.
@@ -37,9 +39,6 @@ class Table {
 
 /// Such as "1.5".
 std::string one_decimal(double value);
-
-/// Such as "1.5 GiB".
-std::string size_text(std::uint64_t bytes);
 
 /// While it exists, a stream prints control characters other than line feeds and tabs as escapes, which are also valid in JSON strings.
 /// Messages quote files, arguments and the answers of servers, so the program has one for std::cout and one for std::cerr. Data that

@@ -22,8 +22,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <limits>
-#include <map>
 #include <stdexcept>
 #include <utility>
 
@@ -37,6 +35,7 @@
 #include "cli/common/usage_error.h"
 #include "cli/dev/dev_controls.h"
 #include "cli/dev/dev_network.h"
+#include "cli/dev/dev_plan.h"
 #include "cli/dev/dev_tokens.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
@@ -47,28 +46,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr const char* kLoopback = "127.0.0.1";
 constexpr milliseconds kPollPause{100};
 constexpr milliseconds kReadyTimeout{500};
 constexpr milliseconds kSlowStart{30'000};
 constexpr milliseconds kStopTimeout{10'000};
 
-/// Checks that the ports from `first` on exist, one per node.
-unsigned check_ports(unsigned first, unsigned nodes, const char* option) {
-  const unsigned last = first + nodes - 1;
-  if (last <= std::numeric_limits<std::uint16_t>::max()) return first;
-  throw UsageError(std::string(option) + ": ports " + std::to_string(first) + " to " + std::to_string(last) +
-                   " are not all within 1 to 65535");
-}
-
-ServiceAddress loopback(unsigned port) {
-  const Address address{kLoopback, static_cast<std::uint16_t>(port)};
-  return {address, address};
-}
-
 /// Where programs on this machine reach the node, whatever it advertises.
 Address local_client_address(const NodeSettings& node) {
-  return {kLoopback, node.client.listen.port};
+  return {kDevHost, node.client.listen.port};
 }
 
 bool is_free(const Address& address) {
@@ -107,59 +92,7 @@ constexpr int kExecFailed = 127;
   ::_exit(kExecFailed);
 }
 
-/// Applies the rules for cluster files. An error names the option, because the user has not written the file.
-ClusterConfig checked(const ClusterConfig& cluster, const std::string& path) {
-  const std::map<std::string, std::string> option_of = {
-      {"ack", "--ack"}, {"replicas", "--replicas"}, {"storage.map_size", "--map-size"}};
-  try {
-    return config::parse_cluster(config::to_yaml(cluster), path);
-  } catch (const config::ConfigError& error) {
-    const config::ConfigMistake& first = error.mistakes().front();
-    const auto option = option_of.find(first.key);
-    if (option == option_of.end()) throw;
-    throw UsageError(option->second + ": " + first.text);
-  }
-}
-
 }  // namespace
-
-ClusterConfig plan_cluster(const DevArguments& arguments) {
-  const unsigned nodes = arguments.nodes;
-  const auto port_or = [&](std::uint16_t port, unsigned distance) {
-    return port != 0 ? unsigned{port} : arguments.port + distance;
-  };
-  const unsigned port = check_ports(arguments.port, nodes, "--port");
-  const unsigned gossip = check_ports(port_or(arguments.gossip_port, 1000), nodes, "--gossip-port");
-  const unsigned mesh = check_ports(port_or(arguments.mesh_port, 2000), nodes, "--mesh-port");
-  const auto map_size = config::parse_size(arguments.map_size);
-  if (!map_size) throw UsageError("--map-size: expected a size such as 64GiB, found " + arguments.map_size);
-  ClusterConfig cluster;
-  cluster.replicas = arguments.replicas;
-  cluster.ack = arguments.ack != 0 ? arguments.ack : std::min({2U, std::max(arguments.replicas, 1U), nodes});
-  cluster.storage.path = arguments.folder + "/{node}";
-  cluster.storage.map_size_bytes = *map_size;
-  cluster.storage.durability = arguments.durability == "async" ? Durability::async : Durability::sync;
-  // A load balancer on this machine is not one busy client.
-  cluster.trusted_proxies = {kLoopback, "::1"};
-  const bool needs_tokens = arguments.tokens || arguments.sign_in;
-  if (needs_tokens || arguments.network) {
-    cluster.auth = dev_auth(arguments.folder + "/token.secret", arguments.sign_in);
-    // Without `auth`, everybody on the network would be an administrator.
-    if (!needs_tokens) cluster.auth->anonymous.add("*", Right::write);
-  }
-  for (unsigned i = 0; i < nodes; ++i) {
-    ServiceAddress client = loopback(port + i);
-    // Programs that are given `localhost` may try ::1 first.
-    client.listen.host = "localhost";
-    if (arguments.network) {
-      // Not IPv6, whose addresses are often reachable from the internet.
-      client.listen.host = "0.0.0.0";
-      client.advertise.host = arguments.advertise;
-    }
-    cluster.nodes.push_back({"ws" + std::to_string(i + 1), client, loopback(gossip + i), loopback(mesh + i)});
-  }
-  return checked(cluster, arguments.folder + "/cluster.yaml");
-}
 
 std::vector<std::string> ports_in_use(const ClusterConfig& cluster) {
   std::vector<std::string> used;
@@ -637,13 +570,16 @@ int run_dev(const DevArguments& given) {
   }
   if (arguments.network) arguments.advertise = host_to_advertise(arguments.advertise, local_network_addresses());
   const ClusterConfig cluster = plan_cluster(arguments);
-  const Descriptor lock = lock_folder(arguments.folder);
+  // Another `inkmesh dev` in this folder is the better explanation for ports in use. But a refusal must not create the folder.
+  Descriptor lock;
+  if (std::filesystem::exists(arguments.folder + "/dev.lock", error)) lock = lock_folder(arguments.folder);
   if (const auto used = ports_in_use(cluster); !used.empty()) {
     std::string text = "these addresses are in use:";
     for (const std::string& address : used)
       text += "\n  " + address;
     throw std::runtime_error(text + "\nStop the programs that use them, or choose other ports with --port.");
   }
+  if (!lock) lock = lock_folder(arguments.folder);
   return Supervisor(cluster, arguments.folder, arguments.log_level).run();
 }
 

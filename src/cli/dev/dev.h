@@ -1,4 +1,4 @@
-// The parts of `inkmesh dev`: the plan of a local cluster, and its processes.
+// The parts of `inkmesh dev`: its ports and its processes. dev_plan.h makes the cluster file.
 #pragma once
 
 #include <sys/types.h>
@@ -12,11 +12,6 @@
 #include "inkmesh/config.h"
 
 namespace inkmesh::cli {
-
-/// The cluster file for nodes ws1, ws2, … on loopback, with their data in `arguments.folder`. Throws UsageError or
-/// ConfigError if the arguments do not fit together. With `arguments.network`, which needs `arguments.advertise`, the client
-/// ports are open to the network.
-ClusterConfig plan_cluster(const DevArguments& arguments);
 
 /// Addresses of the cluster that other processes use: "127.0.0.1:8081 (ws1 client)".
 std::vector<std::string> ports_in_use(const ClusterConfig& cluster);

@@ -22,18 +22,17 @@ namespace inkmesh::cli {
 namespace {
 
 /// A link in an application's settings works as long as somebody develops it.
-constexpr std::uint64_t kValidDays = 365;
-constexpr std::uint64_t kSecondsPerDay = 86'400;
+constexpr std::int64_t kValidDays = 365;
 /// The links of the board share a `jti`, so that one revocation ends both.
 constexpr const char* kBoardLinksId = "links:drawing_demo";
 
 std::string token_for(const TokenKeySettings& key, const std::string& secret, const std::string& right) {
-  const auto now = static_cast<std::uint64_t>(wall_s());
+  const std::int64_t now = wall_s();
   JsonWriter claims;
   claims.begin_object()
       .member("aud", AuthSettings().audience)
       .member("iat", now)
-      .member("exp", now + kValidDays * kSecondsPerDay);
+      .member("exp", now + kValidDays * access::kSecondsOfDay);
   if (right != "admin") claims.member("jti", kBoardLinksId);
   claims.key("channels").begin_object().member("*", right).end_object().end_object();
   return access::sign_token(claims.take(), key.algorithm, secret, key.id);

@@ -22,13 +22,14 @@
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/refusal.h"
 #include "cli/formats/drawing.h"
-#include "yjs/combine.h"
-#include "yjs/compact.h"
-#include "yjs/comparison.h"
-#include "yjs/outline.h"
-#include "yjs/room_name.h"
-#include "yjs/update.h"
-#include "yjs/update_reader.h"
+#include "inkmesh/problem_codes.h"
+#include "services/yjs/combine.h"
+#include "services/yjs/compact.h"
+#include "services/yjs/comparison.h"
+#include "services/yjs/outline.h"
+#include "services/yjs/room_name.h"
+#include "services/yjs/update.h"
+#include "services/yjs/update_reader.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -139,13 +140,12 @@ bool has_dropped_any(const std::string& document, const yjs::ClockRanges& histor
   return false;
 }
 
-/// How to raise the limit on a body, if the answer says that the body is over it. Otherwise null. A full document is 413 too, so the
-/// message tells them apart. A proxy sends none.
+/// How to raise the limit on a body, if the answer says that the body is over it. Otherwise null. A full document is 413 too, but has
+/// no problem code. A proxy sends no message.
 const char* advice_on_body_limit(const HttpAnswer& answer) {
   if (answer.status != 413) return nullptr;
-  const std::string message = answer.message();
-  if (message.empty()) return "Raise the body limit of the proxy in front of the node";
-  if (starts_with(message, "the body is over ")) return "Raise limits.document_message";
+  if (answer.message().empty()) return "Raise the body limit of the proxy in front of the node";
+  if (answer.problem() == ProblemCode::body_too_large) return "Raise limits.document_message";
   return nullptr;
 }
 

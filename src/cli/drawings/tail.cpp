@@ -3,11 +3,14 @@
 #include "model/timestamp_unit.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 
 #include "base/json_writer.h"
+#include "base/percent_encoding.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/terminal.h"
@@ -22,6 +25,93 @@ namespace {
 
 /// Enough for a subscribe request without its cursor.
 constexpr std::size_t kSubscribeBytes = 256;
+constexpr std::chrono::seconds kEarlierPageTimeout{30};
+/// How long nodes are asked in turn for a page that is complete.
+constexpr std::chrono::seconds kEarlierPagePatience{10};
+constexpr std::chrono::milliseconds kEarlierPagePause{200};
+constexpr const char* kStrokesMayBeMissing =
+    "strokes may be missing: no reachable node knows the whole channel, because a node is down or resyncing";
+
+std::string line_of_stroke(const Channel& channel, const JsonObject& stroke) {
+  JsonWriter line;
+  line.begin_object().member("channel", channel);
+  for (const char* name : {"origin", "first", "seq", "ts", "client", "user", "op", "data", "removes", "duplicate"}) {
+    const std::string_view raw = stroke.raw(name);
+    if (!raw.empty()) line.key(name).raw(raw);
+  }
+  return on_one_line(line.end_object().take()) + '\n';
+}
+
+void print_stroke_lines(const std::string& lines) {
+  std::fwrite(lines.data(), 1, lines.size(), stdout);
+  if (std::fflush(stdout) != 0) refuse_output();
+}
+
+/// `before`: empty at the start of the channel. It follows an equals sign, because it may begin with a hyphen.
+std::string how_to_scroll_back(const std::string& before) {
+  return before.empty() ? "there are no earlier strokes" : "for earlier strokes, pass --before=" + before;
+}
+
+struct EarlierPage {
+  std::string lines;
+  std::uint64_t strokes = 0;
+  std::string before;  ///< empty: the channel starts here
+  bool complete = false;
+};
+
+EarlierPage earlier_page_of(const Channel& channel, const HttpAnswer& answer) {
+  if (answer.status != 200 && !answer.code().empty())
+    throw_refusal(answer.code(), answer.code() + ": " + answer.message());
+  const auto body = answer.status == 200 ? slice_object(answer.body) : std::nullopt;
+  const auto strokes = body ? slice_array(body->raw("strokes")) : std::nullopt;
+  if (!body || !strokes)
+    throw std::runtime_error("the answer with HTTP status " + std::to_string(answer.status) + " has no strokes");
+  if (body->raw("before").empty()) {
+    throw std::runtime_error(
+        "the node is of release 0.5.0 or earlier and ignores --before. Ask an upgraded node, or leave out --last and "
+        "--before to print all strokes");
+  }
+  EarlierPage page{{}, strokes->size(), body->text("before"), body->flag("complete")};
+  for (const std::string_view raw : *strokes) {
+    if (const auto stroke = slice_object(raw)) page.lines += line_of_stroke(channel, *stroke);
+  }
+  return page;
+}
+
+/// Up to `last` strokes. The page is incomplete only if no node has a complete one in time.
+EarlierPage read_earlier_page(const ChannelSession& session, ClusterConnection& connection, std::uint64_t last,
+                              const std::string& before) {
+  const std::string target =
+      "/channels/" + session.channel + "/strokes?last=" + std::to_string(last) + "&before=" + percent_encoded(before);
+  const auto get = [&](const NodeUrl& url) {
+    return http_get(url, target, kEarlierPageTimeout, session.settings.token);
+  };
+  const auto give_up_at = std::chrono::steady_clock::now() + kEarlierPagePatience;
+  for (;;) {
+    EarlierPage page = earlier_page_of(session.channel, ask(connection, session.report, get));
+    if (page.complete || std::chrono::steady_clock::now() >= give_up_at) return page;
+    connection.close();  // this node may be cut off
+    std::this_thread::sleep_for(kEarlierPagePause);
+  }
+}
+
+/// Nodes may send short pages, and the oldest stroke is printed first. So all pages are read before that.
+void print_earlier_strokes(const ChannelSession& session, std::uint64_t last, std::string before, Console& console) {
+  ClusterConnection connection(session.settings, session.report);
+  std::vector<EarlierPage> pages;
+  bool complete = true;
+  while (last > 0 && !before.empty() && complete) {
+    const EarlierPage& page = pages.emplace_back(read_earlier_page(session, connection, last, before));
+    last -= std::min(last, page.strokes);
+    before = page.before;
+    complete = page.complete;
+  }
+  connection.close();
+  for (auto page = pages.rbegin(); page != pages.rend(); ++page)
+    print_stroke_lines(page->lines);
+  if (!complete) throw std::runtime_error(kStrokesMayBeMissing);
+  console.say(how_to_scroll_back(before));
+}
 
 ReaderStart start_of(const TailArguments& arguments) {
   ReaderStart start;
@@ -117,6 +207,7 @@ void ChannelReader::take_subscribed(const JsonObject& message, ReaderNews& news)
     }
     if (mode == "full" && !has_cursor() && start_.kind == ReaderStart::Kind::last)
       news.note = "all strokes follow, because the node is of release 0.4.0 or earlier and ignores --last";
+    if (mode == "last" && !message.raw("before").empty()) news.note = how_to_scroll_back(message.text("before"));
     cursor_ = *cursor;
     news.from_start = mode != "delta";
   }
@@ -143,13 +234,7 @@ void ChannelReader::take_stroke(const JsonObject& stroke, ReaderNews& news) {
   }
   if (*seq < expected) return;
   cursor_.raise(origin, *seq);
-  JsonWriter line;
-  line.begin_object().member("channel", channel_);
-  for (const char* name : {"origin", "first", "seq", "ts", "client", "user", "op", "data", "removes", "duplicate"}) {
-    const std::string_view raw = stroke.raw(name);
-    if (!raw.empty()) line.key(name).raw(raw);
-  }
-  news.lines += on_one_line(line.end_object().take()) + '\n';
+  news.lines += line_of_stroke(channel_, stroke);
   news.strokes.push_back(stroke);
 }
 
@@ -191,13 +276,17 @@ int run_tail(const TailArguments& arguments) {
   refuse_document(arguments, "Its edits are no strokes: 'inkmesh export' writes the document");
   Console console("tail", arguments.quiet);
   const ChannelSession session = session_of(arguments, console);
+  if (!arguments.before.empty()) {
+    if (!arguments.last) throw UsageError("--before needs --last with the number of strokes");
+    print_earlier_strokes(session, *arguments.last, arguments.before, console);
+    return kOk;
+  }
   ClusterConnection connection(session.settings, session.report);
   ChannelReader reader(session.channel, start_of(arguments));
   const auto unused = [&] { return meant_instead_of(session.settings, session.channel); };
   bool explained = false;
   const Received received = receive(connection, reader, !arguments.once, [&](const ReaderNews& news) {
-    std::fwrite(news.lines.data(), 1, news.lines.size(), stdout);
-    if (std::fflush(stdout) != 0) refuse_output();
+    print_stroke_lines(news.lines);
     for (const std::string& violation : news.violations)
       console.warn("protocol violation: " + violation);
     if (!news.note.empty()) console.say(news.note);
@@ -206,10 +295,7 @@ int run_tail(const TailArguments& arguments) {
     }
   });
   connection.close();
-  if (received == Received::incomplete) {
-    throw std::runtime_error(
-        "strokes may be missing: no reachable node knows the whole channel, because a node is down or resyncing");
-  }
+  if (received == Received::incomplete) throw std::runtime_error(kStrokesMayBeMissing);
   if (received == Received::complete && reader.cursor().empty()) {
     const Channel meant = unused();
     if (!meant.empty()) {

@@ -81,6 +81,10 @@ std::vector<std::string> machine_addresses(const std::vector<std::string>& texts
   return hosts;
 }
 
+bool is_this_machine(const std::string& host) {
+  return is_loopback({host, 0}) || node::interface_addresses().count(host) != 0;
+}
+
 void require_one_network(const std::vector<std::string>& hosts) {
   const auto kind = [](const std::string& host) {
     return std::string(is_ipv6_text(host) ? "an IPv6" : "an IPv4") + (is_loopback({host, 0}) ? " loopback" : "");

@@ -15,6 +15,8 @@ std::string machine_address(const std::string& text);
 /// The same for each text. No machine may be named twice.
 std::vector<std::string> machine_addresses(const std::vector<std::string>& texts);
 
+bool is_this_machine(const std::string& host);
+
 /// A machine would connect to an address of another kind from an address that the firewall does not know.
 void require_one_network(const std::vector<std::string>& hosts);
 

@@ -2,37 +2,26 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <iterator>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
 
 #include "access/encoding.h"
 #include "access/node_key.h"
-#include "base/flush_folder.h"
+#include "cli/common/private_file.h"
+#include "cli/init/text_lines.h"
 
 namespace inkmesh::cli::setup {
-namespace {
-
-[[noreturn]] void refuse_to_write(const std::string& path, int error) {
-  throw std::runtime_error(path + " cannot be written: " + std::strerror(error) +
-                           ". Correct that, and repeat the command");
-}
-
-void make_private_folder(const std::string& path) {
-  if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) refuse_to_write(path, errno);
-}
-
-}  // namespace
 
 Folder::Folder(std::filesystem::path root) : root_(std::move(root)) {
   make_private_folder(root_);
   lock_ = Descriptor(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock_ || ::flock(lock_.get(), LOCK_EX) != 0) refuse_to_write(root_, errno);
+  if (!lock_ || ::flock(lock_.get(), LOCK_EX) != 0)
+    throw std::runtime_error(root_.string() + " cannot be locked: " + std::strerror(errno));
 }
 
 std::string Folder::path(const std::string& name) const {
@@ -49,21 +38,20 @@ std::string Folder::read(const std::string& name) const {
 
 void Folder::write(const std::string& name, const std::string& text) const {
   make_private_folder((root_ / name).parent_path());
-  const std::string draft = path(name + ".new");
-  const Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file) refuse_to_write(draft, errno);
-  for (std::size_t done = 0; done < text.size();) {
-    const ssize_t written = ::write(file.get(), text.data() + done, text.size() - done);
-    if (written < 0) refuse_to_write(draft, errno);
-    done += static_cast<std::size_t>(written);
-  }
-  if (::fsync(file.get()) != 0) refuse_to_write(draft, errno);
-  publish(draft, name);
+  write_private_file(path(name), text);
 }
 
-void Folder::publish(const std::string& draft, const std::string& name) const {
-  if (::rename(draft.c_str(), path(name).c_str()) != 0) refuse_to_write(path(name), errno);
-  if (const int error = flush_folder((root_ / name).parent_path()); error != 0) refuse_to_write(path(name), error);
+void Folder::remove(const std::string& name) const {
+  std::filesystem::remove_all(root_ / name);
+}
+
+std::set<std::string> Folder::read_list(const std::string& name) const {
+  std::istringstream text(has(name) ? read(name) : "");
+  return {std::istream_iterator<std::string>(text), {}};
+}
+
+void Folder::write_list(const std::string& name, const std::set<std::string>& words) const {
+  words.empty() ? remove(name) : write(name, join_lines({words.begin(), words.end()}));
 }
 
 std::map<NodeId, std::string> Folder::servers() const {
@@ -77,23 +65,42 @@ std::map<NodeId, std::string> Folder::servers() const {
 }
 
 void Folder::note_server(const NodeId& node, const std::string& host) const {
+  const std::string former_file = node + "/" + kFormerFile;
+  std::set<std::string> former = read_list(former_file);
+  former.merge(read_list(node + "/address"));
+  former.erase(host);
+  write_list(former_file, former);
   write(node + "/address", host + "\n");
 }
 
 std::string Folder::key_of(const NodeId& node) const {
-  const std::string name = node + "/" + node + ".key";
-  if (!has(name)) {
-    const std::string draft = path(name + ".new");
-    std::filesystem::remove(draft);
-    access::NodeKey::generate().save(draft);
-    publish(draft, name);
-  }
-  return access::NodeKey::load(path(name)).public_text();
+  return has_key(node) ? access::NodeKey::load(path(node + "/" + node + ".key")).public_text() : new_key(node);
+}
+
+bool Folder::has_key(const NodeId& node) const {
+  return has(node + "/" + node + ".key");
+}
+
+std::string Folder::new_key(const NodeId& node) const {
+  make_private_folder(path(node));
+  const std::string file = path(node + "/" + node + ".key");
+  std::filesystem::remove(file + ".new");
+  const access::NodeKey key = access::NodeKey::generate();
+  key.save(file + ".new");
+  publish_file(file + ".new", file);
+  return key.public_text();
 }
 
 void Folder::note_version(const std::string& text) const {
+  add_version(access::sha256(text) + "\n");
+}
+
+void Folder::note_rebuilt() const {
+  add_version("rebuilt\n");
+}
+
+void Folder::add_version(const std::string& line) const {
   const std::string known = has("versions") ? read("versions") : "";
-  const std::string line = access::sha256(text) + "\n";
   if (known.find(line) == std::string::npos) write("versions", known + line);
 }
 

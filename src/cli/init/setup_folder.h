@@ -3,12 +3,16 @@
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/descriptor.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::cli::setup {
+
+/// In a server's folder: the earlier addresses of its node, whose machines have yet to be retired.
+inline constexpr const char* kFormerFile = "former";
 
 /// Names are relative to the folder. All functions throw std::runtime_error if a file cannot be read or written.
 class Folder {
@@ -20,20 +24,31 @@ class Folder {
   bool has(const std::string& name) const;
   std::string read(const std::string& name) const;
   void write(const std::string& name, const std::string& text) const;
+  /// Also a folder with its contents. It may be missing.
+  void remove(const std::string& name) const;
+
+  /// A file with a word on each line, which is missing while it has none.
+  std::set<std::string> read_list(const std::string& name) const;
+  void write_list(const std::string& name, const std::set<std::string>& words) const;
 
   /// The address of each server that has a folder, also if the cluster file does not list its node.
   std::map<NodeId, std::string> servers() const;
+  /// An earlier address goes into kFormerFile.
   void note_server(const NodeId& node, const std::string& host) const;
 
   /// The public key of a node that has a folder. Creates the private key only if there is none.
   std::string key_of(const NodeId& node) const;
+  bool has_key(const NodeId& node) const;
+  /// Replaces the private key, and returns the public one.
+  std::string new_key(const NodeId& node) const;
 
   /// Allows the installers to replace a file with this text. They refuse any other, because it has edits that would be lost.
   void note_version(const std::string& text) const;
+  /// Allows them to replace any cluster file that differs only in its machines.
+  void note_rebuilt() const;
 
  private:
-  /// Gives a finished file its name.
-  void publish(const std::string& draft, const std::string& name) const;
+  void add_version(const std::string& line) const;
 
   std::filesystem::path root_;
   Descriptor lock_;

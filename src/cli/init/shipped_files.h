@@ -6,5 +6,7 @@ namespace inkmesh::cli::setup {
 extern const char* const kHaproxyFile;
 extern const char* const kNodeInstaller;
 extern const char* const kBalancerInstaller;
+extern const char* const kSurveyScript;
+extern const char* const kRetireScript;
 
 }  // namespace inkmesh::cli::setup

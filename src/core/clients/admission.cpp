@@ -13,15 +13,15 @@ constexpr std::size_t kAwayPerTick = 20;
 /// Of the reason in a close frame.
 constexpr std::size_t kReasonBytesMax = 100;
 
-std::string all_of(const std::vector<std::string>& reasons) {
+std::string all_of(const std::vector<Problem>& reasons) {
   std::string text;
-  for (const std::string& reason : reasons)
-    text += (text.empty() ? "" : "; ") + reason;
+  for (const Problem& reason : reasons)
+    text += (text.empty() ? "" : "; ") + reason.text;
   return text;
 }
 
-std::string first_of(const std::vector<std::string>& reasons) {
-  return reasons.front().substr(0, kReasonBytesMax);
+std::string first_of(const std::vector<Problem>& reasons) {
+  return reasons.front().text.substr(0, kReasonBytesMax);
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ bool Admission::some_is_better_off() const {
 
 // ---- this node ------------------------------------------------------------------------------------------------------
 
-void Admission::note_faults(const std::vector<std::string>& faults) {
+void Admission::note_faults(const std::vector<Problem>& faults) {
   if (!faults.empty()) {
     faults_ = faults;
     fault_ms_ = turn_.ms();
@@ -66,13 +66,13 @@ void Admission::tick(State state) {
   const bool waits = !state.starting.empty();
   const bool others = (lasts || waits) && some_is_better_off();
   // The peers do not count this process: they are better off.
-  if (!state.excluded.empty()) {
-    send_away({state.excluded});
+  if (state.excluded) {
+    send_away({*state.excluded});
   } else {
-    send_away(lasts && others ? faults_ : std::vector<std::string>());
+    send_away(lasts && others ? faults_ : std::vector<Problem>());
   }
   if (state.draining) {
-    take("draining: the node is about to stop");
+    take(kDraining);
   } else if (!away_for_.empty()) {
     take(all_of(away_for_));
   } else {
@@ -86,7 +86,7 @@ void Admission::tick(State state) {
   }
 }
 
-void Admission::send_away(std::vector<std::string> reasons) {
+void Admission::send_away(std::vector<Problem> reasons) {
   const bool was_away = !away_for_.empty();
   away_for_ = std::move(reasons);
   if (away_for_.empty()) {

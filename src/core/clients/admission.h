@@ -9,23 +9,27 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/clients/connections.h"
 #include "core/log/basics.h"
+#include "inkmesh/problem.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::core {
 
 class Admission : Basics {
  public:
+  static constexpr const char* kDraining = "draining: the node is about to stop";
+
   /// The faults of this node now.
   struct State {
     /// Why clients are better served by other nodes, for people: `full: the disk has no room for new strokes`.
-    std::vector<std::string> faults;
-    std::string
-        excluded;  ///< why the peers do not count this process: another one runs as this node, or it joins or leaves. Empty: they do
+    std::vector<Problem> faults;
+    /// Why the peers do not count this process: another one runs as this node, or it joins or leaves. Nothing: they do.
+    std::optional<Problem> excluded;
     std::string starting;  ///< what the start waits for. Empty: nothing
     bool draining = false;
   };
@@ -40,7 +44,7 @@ class Admission : Basics {
   void on_opened(ConnId conn);
 
   /// Why this node's clients are sent away; empty: they are not.
-  const std::vector<std::string>& sent_away_for() const {
+  const std::vector<Problem>& sent_away_for() const {
     return away_for_;
   }
   /// False once all of them were told.
@@ -56,16 +60,16 @@ class Admission : Basics {
 
   bool is_better_off(NodeIx peer) const;
   bool some_is_better_off() const;
-  void note_faults(const std::vector<std::string>& faults);
-  void send_away(std::vector<std::string> reasons);
+  void note_faults(const std::vector<Problem>& faults);
+  void send_away(std::vector<Problem> reasons);
   void take(const std::string& refuse_because);
 
   const Connections& connections_;
   ByPeer<Peer> peers_;
-  std::vector<std::string> faults_;  ///< the last ones
-  MonotonicMs fault_since_ms_ = 0;   ///< 0: the node is well
-  MonotonicMs fault_ms_ = 0;         ///< when there was one last
-  std::vector<std::string> away_for_;
+  std::vector<Problem> faults_;     ///< the last ones
+  MonotonicMs fault_since_ms_ = 0;  ///< 0: the node is well
+  MonotonicMs fault_ms_ = 0;        ///< when there was one last
+  std::vector<Problem> away_for_;
   std::deque<ConnId> to_send_away_;
   std::string refused_because_;  ///< new clients; empty: they are taken
   MonotonicMs told_ms_ = 0;      ///< when the peers were told that this node is unfit

@@ -5,18 +5,22 @@ namespace inkmesh::core {
 ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, Interest& interest,
                          ReplicationParts& push, SyncParts& sync)
     : connections(given.client_limits.outbox_bytes),
-      fan_out(basics.turn_, basics.logs_, connections),
+      removals(basics.logs_),
+      fan_out(basics.turn_, basics.logs_, connections, removals),
       admission(basics, connections),
       repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes,
                first_request(given.seed, 2)),
-      publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated),
+      size_limits(basics, given.size_limits),
+      publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated, size_limits),
       orphans(basics, publisher),
       newest(basics),
-      history_pages(basics, sync.catch_up, orphans, newest, given.limits.history_pages),
-      subscriptions(basics, connections, fan_out, sync.catch_up, orphans, newest),
+      painted(basics, orphans, removals),
+      history_pages(basics, sync.catch_up, orphans, newest, painted, given.limits.history_pages),
+      subscriptions(basics, connections, fan_out, sync.catch_up, orphans, newest, removals, painted),
       lingering(basics.turn_, interest, sync.catch_up),
       presence(basics, connections),
-      signals(basics, connections, push.in_flight, fan_out, presence) {}
+      signals(basics, connections, push.in_flight, fan_out, presence),
+      backlogs(basics, push.acks, repeated, push.in_flight) {}
 
 void ClientParts::tick() {
   repeated.tick();
@@ -33,11 +37,15 @@ void ClientParts::flush() {
   // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
   subscriptions.flush();
   history_pages.flush();
-  // After both, which ask it for starts.
+  // After both, which ask these for starts.
   newest.flush();
+  painted.flush();
+  // After all its readers.
+  removals.flush();
   // After the strokes: signals and presence get the space that those leave in the connections.
   signals.flush();
   presence.flush();
+  backlogs.flush();
 }
 
 }  // namespace inkmesh::core

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/clients/admission.h"
+#include "core/clients/backlogs.h"
 #include "core/clients/busy_channels.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
@@ -9,10 +10,13 @@
 #include "core/clients/lingering_interest.h"
 #include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
+#include "core/clients/painted_search.h"
 #include "core/clients/presence.h"
 #include "core/clients/publish.h"
+#include "core/clients/removal_index.h"
 #include "core/clients/repeated_publishes.h"
 #include "core/clients/signals.h"
+#include "core/clients/size_limits.h"
 #include "core/clients/subscriptions.h"
 #include "core/sync/sync_parts.h"
 
@@ -27,17 +31,21 @@ struct ClientParts {
   void flush();
 
   Connections connections;
+  RemovalIndex removals;
   FanOut fan_out;
   Admission admission;
   RepeatedPublishes repeated;
+  SizeLimits size_limits;
   Publisher publisher;
   Orphans orphans;
   NewestStarts newest;
+  PaintedSearch painted;
   HistoryPages history_pages;
   Subscriptions subscriptions;
   LingeringInterest lingering;
   Presence presence;
   Signals signals;
+  Backlogs backlogs;
   BusyChannels busy;
 };
 

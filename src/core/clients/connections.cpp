@@ -1,15 +1,15 @@
 #include "core/clients/connections.h"
 
+#include "core/log/channel.h"
+
 namespace inkmesh::core {
 namespace {
 
 /// The least that one connection may have unsent, and that its cursors may take, however little memory is free.
 constexpr std::size_t kUnsentBytesMin = std::size_t{4} << 10;
 constexpr std::size_t kCursorsBytesMin = std::size_t{256} << 10;
-/// About the memory of a subscription with its channel.
-constexpr std::size_t kSubscriptionBytes = 4096;
 /// The connections of an address may take so much, however little memory is free.
-constexpr std::size_t kShareBytesMin = 8 * kSubscriptionBytes;
+constexpr std::size_t kShareBytesMin = 8 * kChannelMemoryBytes;
 
 }  // namespace
 
@@ -82,7 +82,7 @@ const char* Connections::lacks_memory(const Connection& by, std::size_t cursor_b
     return "the cursors of this connection take too much memory: close channels, or subscribe without a cursor";
   }
   const auto use = shares_.find(by.share);
-  const std::uint64_t bytes = cursor_bytes + kSubscriptionBytes + (use == shares_.end() ? 0 : use->second.bytes);
+  const std::uint64_t bytes = cursor_bytes + kChannelMemoryBytes + (use == shares_.end() ? 0 : use->second.bytes);
   if (bytes > std::max<std::uint64_t>(free_bytes_, kShareBytesMin)) {
     return "the node is short of memory, and clients of your address hold much of it";
   }
@@ -91,7 +91,7 @@ const char* Connections::lacks_memory(const Connection& by, std::size_t cursor_b
 
 void Connections::add_subscription(Connection& by, std::size_t cursor_bytes) {
   by.cursor_bytes += cursor_bytes;
-  const std::size_t bytes = cursor_bytes + kSubscriptionBytes;
+  const std::size_t bytes = cursor_bytes + kChannelMemoryBytes;
   ShareUse& use = shares_[by.share];
   use.bytes += bytes;
   ++use.channels;
@@ -101,7 +101,7 @@ void Connections::add_subscription(Connection& by, std::size_t cursor_bytes) {
 
 void Connections::remove_subscription(const Connection& by) {
   const auto use = shares_.find(by.share);
-  use->second.bytes -= kSubscriptionBytes;
+  use->second.bytes -= kChannelMemoryBytes;
   if (--use->second.channels == 0) shares_.erase(use);
 }
 

@@ -1,9 +1,13 @@
 #include "core/clients/fan_out.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <string_view>
+#include <tuple>
 #include <utility>
 
+#include "base/invariant.h"
 #include "base/sorted.h"
 
 namespace inkmesh::core {
@@ -12,6 +16,28 @@ namespace {
 const std::vector<ConnId>& nobody() {
   static const std::vector<ConnId> none;
   return none;
+}
+
+bool needs_whole_cursor(ConnId conn) {
+  return kind_of(conn) == ConnKind::stream;
+}
+
+/// Strokes that one author has published at several nodes can arrive together, origin by origin. Each origin keeps its order, whatever
+/// its times say.
+Strokes in_painting_order(Strokes entries) {
+  if (entries.size() == 1) return entries;
+  std::map<std::string_view, TimeUs> latest;
+  std::vector<std::tuple<TimeUs, std::string_view, std::size_t>> places;
+  for (const StrokePtr& entry : entries) {
+    TimeUs& ts = latest[entry->origin];
+    ts = std::max(ts, entry->ts);
+    places.emplace_back(ts, entry->origin, places.size());
+  }
+  std::sort(places.begin(), places.end());
+  Strokes sorted;
+  for (const auto& [ts, origin, index] : places)
+    sorted.push_back(entries[index]);
+  return sorted;
 }
 
 /// The cursor after `strokes`. Null stays null.
@@ -23,7 +49,24 @@ std::shared_ptr<const Cursor> cursor_after(const std::shared_ptr<const Cursor>& 
   return after;
 }
 
+/// `seq`: the number of the stroke's origin in a reader's cursor. A gap may begin before it.
+void advance_cursor(Seq& seq, const Stroke& next) {
+  require(first_seq(next) <= seq + 1, "a reader skips no stroke");
+  require(next.seq > seq, "a reader gets no stroke twice");
+  seq = next.seq;
+}
+
 }  // namespace
+
+void move_past(Cursor& cursor, const Strokes& strokes) {
+  for (auto next = strokes.begin(); next != strokes.end();) {
+    const Origin& origin = (*next)->origin;
+    Seq seq = cursor.at(origin);
+    for (; next != strokes.end() && (*next)->origin == origin; ++next)
+      advance_cursor(seq, **next);
+    cursor.set(origin, seq);
+  }
+}
 
 Cursor cursor_before(const ChannelLog& log, const Strokes& newest) {
   Cursor before = log.visible();
@@ -49,23 +92,36 @@ void FanOut::add(ConnId conn, ChannelLog& log) {
 
 void FanOut::remove(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
-  if (erase_sorted(audience.following, conn)) audience.recipients = nullptr;
+  erase_following(audience, conn);
   erase_sorted(audience.others, conn);
   if (audience.empty() && !audience.listed) audiences_.erase(log);
 }
 
 void FanOut::follow(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
+  // Its replay has included them, because they are visible.
+  require(audience.kept.empty(), "no strokes wait for the fan-out when a subscriber begins to follow");
   erase_sorted(audience.others, conn);
   insert_sorted(audience.following, conn);
   audience.recipients = nullptr;
+  if (!is_plain(conn)) return;
+  if (audience.plain == nullptr) {
+    const Cursor cursor = log.visible();
+    audience.plain = std::make_unique<PlainAudience>(PlainAudience{cursor, PlainEvents(log, cursor)});
+  }
+  ++audience.plain->count;
+}
+
+void FanOut::erase_following(Audience& audience, ConnId conn) {
+  if (!erase_sorted(audience.following, conn)) return;
+  audience.recipients = nullptr;
+  if (is_plain(conn) && --audience.plain->count == 0) audience.plain = nullptr;
 }
 
 void FanOut::stop_following(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
-  erase_sorted(audience.following, conn);
+  erase_following(audience, conn);
   insert_sorted(audience.others, conn);
-  audience.recipients = nullptr;
 }
 
 const std::vector<ConnId>& FanOut::following(const ChannelLog& log) const {
@@ -93,7 +149,8 @@ std::vector<ConnId> FanOut::next_subscribers(const ChannelLog& log, ConnId conn,
 
 // ---- strokes ----------------------------------------------------------------------------------------------------------
 
-void FanOut::deliver(ChannelLog& log, const StrokePtr& stroke) {
+void FanOut::deliver(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke) {
+  advance_cursor(origin_log.fanned_out, *stroke);
   Audience* const audience = audiences_.find(log);
   if (audience == nullptr) return;
   // A stroke can arrive after its removal.
@@ -113,7 +170,7 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
   Audience& audience = audiences_.of(log);
   Strokes kept = std::exchange(audience.kept, {});
   std::shared_ptr<const Cursor> cursor;
-  if (!kept.empty() && std::any_of(audience.following.begin(), audience.following.end(), is_stream))
+  if (!kept.empty() && std::any_of(audience.following.begin(), audience.following.end(), needs_whole_cursor))
     cursor = std::make_shared<const Cursor>(cursor_before(log, kept));
   for (auto begin = kept.begin(), end = begin; begin != kept.end() && !audience.following.empty(); begin = end) {
     DeliverStrokes part;
@@ -121,38 +178,49 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
       part.credit_bytes += stroke_bytes(**end++);
     part.cursor = cursor;
     if (cursor != nullptr) part.id_bytes = id_bytes_of(*cursor, part.credit_bytes);
-    if (std::vector<ConnId> full = count_for_following(audience, part); !full.empty()) {
+    DeliverPlain plain;
+    if (audience.plain != nullptr) {
+      for (const StrokePtr& entry : in_painting_order({begin, end}))
+        audience.plain->events.pass(log, removals_, entry, audience.plain->cursor, plain);
+    }
+    if (std::vector<ConnId> full = count_for_following(audience, part, plain); !full.empty()) {
       for (const ConnId conn : full)
         stop_following(conn, log);
       stopped.push_back({std::move(full), Strokes(begin, kept.end())});
     }
     if (begin == kept.begin() && end == kept.end()) {
       part.strokes = std::move(kept);
-      send_to_following(audience, std::move(part));
+      send_to_following(audience, std::move(part), std::move(plain));
       break;
     }
     part.strokes = Strokes(begin, end);
     cursor = cursor_after(cursor, part.strokes);
-    send_to_following(audience, std::move(part));
+    send_to_following(audience, std::move(part), std::move(plain));
   }
   return stopped;
 }
 
-std::vector<ConnId> FanOut::count_for_following(const Audience& audience, const DeliverStrokes& part) {
+std::vector<ConnId> FanOut::count_for_following(const Audience& audience, const DeliverStrokes& part,
+                                                const DeliverPlain& plain) {
   std::vector<ConnId> full;
   for (const ConnId conn : audience.following) {
-    if (!connections_.take_strokes(conn, part.credit_bytes + (is_stream(conn) ? part.id_bytes : 0)))
+    const std::size_t id_bytes = needs_whole_cursor(conn) ? part.id_bytes : 0;
+    if (!connections_.take_strokes(conn, is_plain(conn) ? plain.credit_bytes : part.credit_bytes + id_bytes))
       full.push_back(conn);
   }
   return full;
 }
 
-void FanOut::send_to_following(Audience& audience, DeliverStrokes&& part) {
+void FanOut::send_to_following(Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain) {
   if (audience.following.empty()) return;
   if (!audience.recipients) audience.recipients = std::make_shared<const std::vector<ConnId>>(audience.following);
   sent_ += part.strokes.size() * audience.following.size();
   part.to = audience.recipients;
-  turn_.emit(std::move(part));
+  const std::size_t plain_count = audience.plain == nullptr ? 0 : audience.plain->count;
+  if (plain_count < audience.following.size()) turn_.emit(std::move(part));
+  if (plain_count == 0 || plain.events.empty()) return;
+  plain.to = audience.recipients;
+  turn_.emit(std::move(plain));
 }
 
 }  // namespace inkmesh::core

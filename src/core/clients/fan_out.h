@@ -8,14 +8,20 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "core/clients/connections.h"
+#include "core/clients/plain_events.h"
+#include "core/clients/removal_index.h"
 #include "core/cluster/turn.h"
 #include "core/log/channel_states.h"
 #include "inkmesh/effect.h"
 
 namespace inkmesh::core {
+
+/// Moves a reader's cursor past the strokes that it is sent. They must continue the cursor without a hole, and be grouped by origin.
+void move_past(Cursor& cursor, const Strokes& strokes);
 
 /// The cursor of a subscriber that has all visible strokes of the channel except `newest`.
 Cursor cursor_before(const ChannelLog& log, const Strokes& newest);
@@ -25,8 +31,8 @@ std::size_t id_bytes_of(const Cursor& cursor, std::size_t stroke_bytes);
 
 class FanOut {
  public:
-  FanOut(Turn& turn, ChannelLogs& logs, Connections& connections)
-      : turn_(turn), connections_(connections), audiences_(logs) {}
+  FanOut(Turn& turn, ChannelLogs& logs, Connections& connections, const RemovalIndex& removals)
+      : turn_(turn), connections_(connections), removals_(removals), audiences_(logs) {}
 
   // ---- subscribers ----------------------------------------------------------------------------------------------------
 
@@ -45,8 +51,8 @@ class FanOut {
 
   // ---- strokes --------------------------------------------------------------------------------------------------------
 
-  /// Keeps a stroke that became visible for flush(), behind the channel's earlier ones.
-  void deliver(ChannelLog& log, const StrokePtr& stroke);
+  /// Keeps a stroke that became visible for flush(), behind the channel's earlier ones. `origin_log`: of the stroke's origin.
+  void deliver(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke);
 
   /// Subscribers that have stopped following, because their connections could not take more.
   struct Stopped {
@@ -71,13 +77,20 @@ class FanOut {
   }
 
  private:
+  /// The plain streams that follow a channel.
+  struct PlainAudience {
+    Cursor cursor;
+    PlainEvents events;
+    std::size_t count = 0;
+  };
   /// The subscribers of one channel.
   struct Audience : ChannelState {
     std::vector<ConnId> following;
     std::vector<ConnId> others;
-    Recipients recipients;  ///< `following` as the last effect had it; null once it has changed
-    Strokes kept;           ///< for flush()
-    bool listed = false;    ///< in channels_
+    Recipients recipients;                 ///< `following` as the last effect had it; null once it has changed
+    Strokes kept;                          ///< for flush()
+    std::unique_ptr<PlainAudience> plain;  ///< null: none follows
+    bool listed = false;                   ///< in channels_
 
     bool empty() const {
       return following.empty() && others.empty();
@@ -85,12 +98,15 @@ class FanOut {
   };
 
   void unlist(ChannelLog& log);
+  static void erase_following(Audience& audience, ConnId conn);
   /// Counts the bytes for each subscriber that follows. Returns those whose connections cannot take them.
-  std::vector<ConnId> count_for_following(const Audience& audience, const DeliverStrokes& part);
-  void send_to_following(Audience& audience, DeliverStrokes&& part);
+  std::vector<ConnId> count_for_following(const Audience& audience, const DeliverStrokes& part,
+                                          const DeliverPlain& plain);
+  void send_to_following(Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain);
 
   Turn& turn_;
   Connections& connections_;
+  const RemovalIndex& removals_;
   const ChannelStates<Audience> audiences_;
   std::vector<ChannelRef> channels_;  ///< with strokes to send in this turn
   std::uint64_t sent_ = 0;

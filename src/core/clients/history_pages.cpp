@@ -4,6 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "core/clients/fan_out.h"
+#include "core/clients/folded_cursor.h"
+#include "core/clients/page_limits.h"
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
@@ -11,14 +14,14 @@
 namespace inkmesh::core {
 namespace {
 
-constexpr std::size_t kPageBytes = std::size_t{512} << 10;
-constexpr std::size_t kPageStrokes = 1000;
 /// Pages that are read at once: each takes some MiB on its way to the client.
 constexpr std::size_t kPageReadsMax = 2;
 /// Pages with removed strokes that are read or filled at once. Each may take the answers of all nodes.
 constexpr std::size_t kFillingsMax = 8;
 /// Bounds the memory of waiting pages: one with a cursor of 5,000 origins may wait behind 100 others.
 constexpr std::size_t kWaitingOriginsMax = 500'000;
+/// After that, a page with too few of the newest strokes is sent as incomplete.
+constexpr unsigned kSearchRepetitionsMax = 4;
 /// In a page's cursor: this page, or one before it, lacks the answer of some node. So the reader's last page can say that the
 /// history is not complete. No origin has this name.
 const Origin kLacksAnswers = "~lacks";
@@ -47,12 +50,15 @@ void HistoryPages::request(HistoryRequest request) {
   }
   ChannelLog& log = logs_.at(request.channel);
   if (request.stored_only) return read(PendingPage{&log, std::move(request), 0, 0, false});
+  if (request.is_plain) log.duplicate_search.is_wanted = true;
   const CatchUp::Round round = catch_up_.request_round(log);
   start(PendingPage{&log, std::move(request), round, turn_.ms() + kAnswerMs, false});
 }
 
 /// A page is read from the store: strokes that were pulled count once they are committed.
 bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
+  // During the search, the rounds of later readers may have found strokes that this page does not need.
+  if (page.newest.was_complete) return orphans_.may_complete(log, {});
   if (!catch_up_.complete(log, page.round)) return false;
   const Cursor& heads = catch_up_.complete_heads(log);
   return log.committed().covers(heads) && orphans_.may_complete(log, heads);
@@ -78,11 +84,18 @@ void HistoryPages::start(PendingPage page) {
 }
 
 void HistoryPages::find_newest(PendingPage page) {
+  if (page.newest.repetitions == 0) page.newest.asked = page.request.start.last;
+  page.newest.was_complete = is_complete(*page.log, page);
   // Requests over HTTP have no connection in the core, so those for one drawing share a place in the queue.
   NewestStarts::Request request{page.log, page.request.start.last, page.log->hash, true, {}};
   request.then = [this, page = std::move(page)](NewestStrokes::Start&& found) mutable {
     --searches_;
     const bool is_by_time = page.request.removed && found.ts;
+    const bool is_whole = found.cursor.empty();
+    page.newest.count = found.has_enough && !is_whole && !is_by_time ? page.newest.asked : 0;
+    page.newest.ts = found.ts.value_or(0);
+    if (!page.request.removed) page.newest.before = std::move(found.before);
+    page.newest.is_premature = !page.newest.was_complete && !is_whole;
     page.request.start = is_by_time ? StartAt{StartAt::Kind::since, {}, *found.ts}
                                     : StartAt{StartAt::Kind::cursor, std::move(found.cursor)};
     read(std::move(page));
@@ -91,9 +104,50 @@ void HistoryPages::find_newest(PendingPage page) {
   newest_.find(std::move(request));
 }
 
+void HistoryPages::find_painted(PendingPage page) {
+  const HistoryRequest& asked = page.request;
+  PaintedSearch::Request request{page.log, asked.start.last, asked.before, page.log->hash, true, {}};
+  request.then = [this, asked, complete = is_complete(*page.log, page)](PaintedSearch::Found&& found) {
+    --searches_;
+    if (found.end == PaintedSearch::Found::End::unreadable) {
+      return turn_.emit(SendError{asked.conn, std::nullopt, ErrorCode::unavailable,
+                                  "a stroke of this page is damaged at this node, and waits for its repair", 500});
+    }
+    // A stroke may have been removed permanently during the search.
+    const Withheld& withheld = logs_.at(asked.channel).withheld;
+    const auto is_withheld = [&withheld](const StrokePtr& stroke) { return withheld.for_client(stroke) != stroke; };
+    found.strokes.erase(std::remove_if(found.strokes.begin(), found.strokes.end(), is_withheld), found.strokes.end());
+    answer({asked.conn, asked.channel, std::move(found.strokes), std::move(found.heads), false, complete,
+            std::move(found.before), !asked.before});
+  };
+  ++searches_;
+  painted_.find(std::move(request));
+}
+
+std::size_t HistoryPages::shortfall(const PendingPage& asked, const HistoryPage& page) {
+  if (asked.newest.count == 0 || page.more || !page.complete) return 0;
+  Strokes entries = page.strokes;
+  for (StrokePtr& entry : entries)
+    entry = asked.log->withheld.for_client(entry);
+  return asked.newest.count - std::min<std::size_t>(asked.newest.count, count_painted(entries, asked.newest.ts));
+}
+
+/// The first repetition is exact. Later ones look for spare strokes, because somebody keeps erasing.
+void HistoryPages::repeat_search(PendingPage page, std::size_t shortfall) {
+  const auto spare = static_cast<std::uint32_t>(2 * shortfall * page.newest.repetitions++);
+  page.request.start = {StartAt::Kind::last, {}, 0, page.newest.asked + spare};
+  find_newest(std::move(page));
+}
+
 void HistoryPages::read(PendingPage page) {
   if (page.log->withheld.has_no_history) page.request.removed = false;
+  if (page.request.is_plain) return find_painted(std::move(page));
   if (page.request.start.kind == StartAt::Kind::last) return find_newest(std::move(page));
+  if (Cursor& cursor = page.request.start.cursor; is_folded(cursor)) {
+    std::optional<Cursor> whole = unfolded(*page.log, cursor);
+    if (!whole) return turn_.emit(unfolding_error(page.request.conn, std::nullopt, is_complete(*page.log, page)));
+    cursor = std::move(*whole);
+  }
   const bool removed = page.request.removed;
   if (removed && removed_reads_ + fillings_.size() >= kFillingsMax) {
     removed_queue_.push_back(std::move(page));
@@ -147,10 +201,20 @@ void HistoryPages::on_read(const PendingPage& asked, const ReadDone& done) {
   page.strokes = log.may_have_orphans() ? reported_part(log, done.strokes) : done.strokes;
   page.cursor = done.after;
   page.more = done.more;
+  page.before = asked.newest.before;
   page.complete = done.damaged.empty() && asked.complete;
+  if (const std::size_t lacking = shortfall(asked, page);
+      page.complete && (lacking != 0 || asked.newest.is_premature)) {
+    if (asked.newest.repetitions < kSearchRepetitionsMax) {
+      repeat_search(asked, lacking);
+      return read_next();
+    }
+    page.complete = false;
+  }
   if (asked.request.removed) {
     fill(std::move(page), done);
   } else {
+    move_past(page.cursor, page.strokes);
     answer(std::move(page));
   }
   read_next();
@@ -162,10 +226,8 @@ void HistoryPages::answer(HistoryPage page) {
     turn_.emit(SendError{page.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
     return;
   }
-  for (StrokePtr& stroke : page.strokes) {
+  for (StrokePtr& stroke : page.strokes)
     stroke = log.withheld.for_client(stroke);
-    page.cursor.raise(stroke->origin, stroke->seq);
-  }
   page.complete = page.complete && !page.more;
   turn_.emit(std::move(page));
 }
@@ -253,10 +315,13 @@ void HistoryPages::finish(Filling filling) {
     break;
   }
   // An answer ended before the page begins: the reader goes on without it.
-  if (page.strokes.empty()) page.strokes = log;
+  const bool is_unfilled = page.strokes.empty();
+  if (is_unfilled) page.strokes = log;
+  for (const StrokePtr& stroke : page.strokes)
+    page.cursor.raise(stroke->origin, stroke->seq);
   const bool has_gaps = std::any_of(page.strokes.begin(), page.strokes.end(),
                                     [](const StrokePtr& stroke) { return stroke->gap != nullptr; });
-  if (has_gaps && !filling.missing.empty()) page.cursor.set(kLacksAnswers, 1);
+  if (has_gaps && (is_unfilled || !filling.missing.empty())) page.cursor.set(kLacksAnswers, 1);
   page.complete = page.complete && page.cursor.at(kLacksAnswers) == 0;
   answer(std::move(page));
 }

@@ -8,7 +8,10 @@
 //                                                                           all peers have answered, or kAnswerMs have passed
 //
 // A request for the newest strokes gets its start from NewestStarts before the read. With removed strokes it starts at the time of the
-// oldest of them, so that it has all that was drawn or removed since.
+// oldest of them, so that it has all that was drawn or removed since. The drawing can change between the search and the read, so a page
+// that would be complete is counted again, and the search is repeated if it falls short.
+//
+// A plain page, such as one that scrolls back, is the result of a PaintedSearch, and needs no further read.
 //
 // Filling: this node's store has put the removed strokes of its own history in place of gaps. For the gaps that are left, the other
 // holders of the channel are asked: this node may have come later, or have lost its disk.
@@ -23,6 +26,7 @@
 
 #include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
+#include "core/clients/painted_search.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "inkmesh/effect.h"
@@ -34,8 +38,14 @@ namespace inkmesh::core {
 class HistoryPages : Basics {
  public:
   /// `pages_max`: requests that wait for their answer. More are refused.
-  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, NewestStarts& newest, std::size_t pages_max)
-      : Basics(basics), catch_up_(catch_up), orphans_(orphans), newest_(newest), pages_max_(pages_max) {}
+  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, NewestStarts& newest, PaintedSearch& painted,
+               std::size_t pages_max)
+      : Basics(basics),
+        catch_up_(catch_up),
+        orphans_(orphans),
+        newest_(newest),
+        painted_(painted),
+        pages_max_(pages_max) {}
 
   /// Answered by one HistoryPage.
   void request(HistoryRequest request);
@@ -50,6 +60,17 @@ class HistoryPages : Basics {
   }
 
  private:
+  /// The search that has found a page's start.
+  struct NewestSearch {
+    /// The strokes that the page must paint. 0: the drawing has fewer, or the page need not be counted.
+    std::uint32_t count = 0;
+    std::uint32_t asked = 0;    ///< the request's `last`
+    TimeUs ts = 0;              ///< of the start
+    bool was_complete = false;  ///< the history, when the search began
+    bool is_premature = false;  ///< it was not, and the start skips strokes
+    unsigned repetitions = 0;
+    std::optional<PaintingPlace> before = {};  ///< see HistoryPage
+  };
   struct PendingPage {
     ChannelRef log;
     HistoryRequest request;
@@ -57,6 +78,7 @@ class HistoryPages : Basics {
     MonotonicMs until_ms = 0;
     bool complete = false;             ///< everything was committed when the read began
     std::uint32_t search_version = 0;  ///< DuplicateSearch::version at that time
+    NewestSearch newest = {};
   };
   using Place = std::pair<Origin, Seq>;
   struct Filling {
@@ -76,6 +98,10 @@ class HistoryPages : Basics {
   bool waits(const PendingPage& page) const;
   void start(PendingPage page);
   void find_newest(PendingPage page);
+  void find_painted(PendingPage page);
+  /// The number of strokes that the page lacks for `last`.
+  static std::size_t shortfall(const PendingPage& asked, const HistoryPage& page);
+  void repeat_search(PendingPage page, std::size_t shortfall);
   void read(PendingPage page);
   void on_read(const PendingPage& asked, const ReadDone& done);
   void read_next();
@@ -86,9 +112,10 @@ class HistoryPages : Basics {
   CatchUp& catch_up_;
   Orphans& orphans_;
   NewestStarts& newest_;
+  PaintedSearch& painted_;
   const std::size_t pages_max_;
   std::vector<PendingPage> waiting_;       ///< for their channel to be complete
-  std::size_t searches_ = 0;               ///< at NewestStarts
+  std::size_t searches_ = 0;               ///< at NewestStarts and PaintedSearch
   std::size_t reads_ = 0;                  ///< open at the store
   std::deque<PendingPage> queue_;          ///< for a read
   std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes

@@ -53,9 +53,8 @@ void NewestStarts::begin(Search& search) {
   std::vector<NewestStrokes::Head> heads;
   heads.reserve(request.log->origins.size());
   for (const auto& [origin, origin_log] : request.log->origins) {
-    // The numbers of this node's strokes are not final before they are visible.
-    const Seq shown =
-        origin == logs_.own() ? std::min(origin_log.visible(), origin_log.appended()) : origin_log.appended();
+    // Only what the reader can get now counts. Strokes that the store has refused are visible until the node halts.
+    const Seq shown = std::min(origin_log.visible(), origin_log.appended());
     const Seq head = request.is_committed_only ? origin_log.committed() : shown;
     heads.push_back({origin, head, origin_log.ts(), origin_log.has_removals()});
   }

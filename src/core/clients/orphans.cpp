@@ -1,6 +1,11 @@
 #include "core/clients/orphans.h"
 
+#include <algorithm>
+#include <map>
+#include <string_view>
+
 #include "model/removal_marks.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh::core {
 namespace {
@@ -11,6 +16,31 @@ constexpr std::size_t kDuplicateReadBytes = std::size_t{512} << 10;
 constexpr std::size_t kDuplicateReadStrokes = 2048;
 /// The delay before a removal that was not committed is published again.
 constexpr MonotonicMs kRemoveAgainMs = 1000;
+
+/// No stroke of the entry is older. A gap has only the time of its last stroke, so the others may have any earlier one.
+TimeUs earliest_time(const Stroke& entry) {
+  return entry.gap == nullptr ? entry.ts : 1;
+}
+
+/// Notes the unproven ranges of a committed removal. A search is needed only if they may list strokes that the node has.
+void note_unproven(ChannelLog& log, const RangeSet& removes) {
+  std::map<std::string_view, std::pair<Seq, TimeUs>> by_epoch;  // the first number, and the latest time
+  for (const auto& [name, ranges] : removes.entries()) {
+    const auto target = target_of(name);
+    if (!target || !target->latest) continue;
+    auto& [first, latest] = by_epoch.try_emplace(target->epoch, kNumberMax, 0).first->second;
+    first = std::min(first, ranges.front().first);
+    latest = std::max(latest, *target->latest);
+  }
+  if (by_epoch.empty()) return;
+  log.upkeep.has_duplicates = true;
+  for (const auto& [origin, origin_log] : log.origins) {
+    const auto listed = by_epoch.find(epoch_of(origin));
+    if (listed == by_epoch.end() || listed->second.first > origin_log.committed()) continue;
+    const StrokePtr first = origin_log.recent(listed->second.first);
+    if (first == nullptr || earliest_time(*first) <= listed->second.second) log.suspect_duplicates();
+  }
+}
 
 }  // namespace
 
@@ -24,9 +54,19 @@ bool Orphans::may_serve(ChannelLog& log) {
 }
 
 bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
-  if (!log.may_have_orphans()) return true;
+  if (!log.watches_duplicates()) return true;
   // The store finds a repeated op when it commits the stroke.
   if (may_serve(log) && log.committed().covers(heads) && log.withheld.duplicates.orphans().empty()) return true;
+  awaited_.emplace(&log);
+  return false;
+}
+
+bool Orphans::has_checked_visible(ChannelLog& log) {
+  // This node has looked up the ops of its own clients.
+  const auto is_checked = [](const OriginLog& origin_log) {
+    return origin_log.is_own() || origin_log.visible() <= origin_log.committed();
+  };
+  if (std::all_of(log.active().begin(), log.active().end(), is_checked)) return true;
   awaited_.emplace(&log);
   return false;
 }
@@ -50,9 +90,13 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
   std::set<ChannelRef> changed;
   for (const ChannelLogs::Appended& appended : strokes) {
     ChannelLog& log = *appended.log;
-    if (!log.may_have_orphans()) continue;
-    if (const auto& removes = appended.stroke->removes) {
-      DuplicateSearch& state = log.duplicate_search;
+    if (!log.watches_duplicates()) continue;
+    DuplicateSearch& state = log.duplicate_search;
+    const TimeUs ts = earliest_time(*appended.stroke);
+    if (ts <= log.withheld.duplicates.open().until()) log.suspect_duplicates();
+    if (state.is_running) state.oldest_meanwhile = std::min(state.oldest_meanwhile, ts);
+    if (const auto removes = credible_removes(*appended.stroke)) {
+      note_unproven(log, *removes);
       if (state.is_running) state.removed_meanwhile.push_back(removes);
       if (log.withheld.duplicates.apply(*removes)) changed.emplace(&log);
       // Both copies may have been removed long ago, so that only the history has them.
@@ -78,7 +122,7 @@ void Orphans::remove(ChannelLog& log) {
 
 void Orphans::search_if_stale(ChannelLog& log) {
   DuplicateSearch& state = log.duplicate_search;
-  if (!state.is_stale || state.is_running || !log.may_have_orphans()) return;
+  if (!state.is_stale || state.is_running || !log.watches_duplicates()) return;
   state.is_running = true;
   ++state.version;
   queued_.emplace_back(&log);
@@ -112,7 +156,11 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
     search->finder.add_removes(*removes);
   search->is_damaged = search->is_damaged || !done.damaged.empty();
   if (done.more) return read(search, part);
-  state.has_history = state.has_history || removes_for_good(done.forgotten, kExpunged);
+  const RangeSet& removed = search->finder.removed();
+  state.has_history =
+      state.has_history || removes_for_good(done.forgotten, kExpunged) || latest_unproven(removed, kExpunged) != 0;
+  // Until the search has ended, Duplicates::open() may lack the removals that it has read.
+  if (std::exchange(state.oldest_meanwhile, kNumberMax) <= latest_unproven(removed)) state.is_stale = true;
   // The store may be ahead of its reports. An orphan whose removal was read counts as removed, so readers must be able to get that removal.
   const ChannelLog& log = *search->log;
   const bool is_ahead =
@@ -126,8 +174,8 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
 void Orphans::finish(Search& search) {
   ChannelLog& log = *search.log;
   log.duplicate_search.is_running = false;
-  log.withheld.duplicates = search.finder.finish();
-  log.upkeep.has_duplicates = search.is_damaged || !log.withheld.duplicates.empty();
+  const Duplicates& found = log.withheld.duplicates = search.finder.finish();
+  log.upkeep.has_duplicates = search.is_damaged || !found.empty() || found.open().until() != 0;
   remove(log);
   notify(log);
   --searches_;

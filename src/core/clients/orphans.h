@@ -1,5 +1,5 @@
 // Removes orphans: duplicates of a removed stroke that no removal names (model/duplicates.h). Readers cannot do that themselves,
-// because a gap does not tell them its ops.
+// because a gap does not tell them its ops. Strokes that a removal lists only as unproven are orphans too (model/unproven_removals.h).
 //
 // The rule: a node serves a drawing with removals only while it knows the drawing's duplicates. It serves orphans as gaps, publishes
 // their removal, and calls no answer complete before that removal is committed. The removal is an ordinary stroke, so it also reaches
@@ -11,7 +11,10 @@
 //     +------------------------------ searching: the log is read once <----------------------------+ a reader or a commit
 //
 // Only a search may clear Upkeep::has_duplicates of a drawing with several origins. So a new index, a backup and the index of 0.3.0 have
-// it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, and at a permanent removal.
+// it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, at a permanent removal, and
+// while an unproven removal waits for its strokes.
+//
+// Readers that get no duplicates use the same search, also in a drawing without removals: see DuplicateSearch::is_wanted.
 #pragma once
 
 #include <cstddef>
@@ -35,6 +38,8 @@ class Orphans : Basics {
   bool may_serve(ChannelLog& log);
   /// True if the strokes up to `heads` have been checked and no orphan is left. Otherwise take_awaited() names the channel later.
   bool may_complete(ChannelLog& log, const Cursor& heads);
+  /// True if the store has reported the duplicates among all visible strokes. Otherwise take_awaited() names the channel later.
+  bool has_checked_visible(ChannelLog& log);
   /// The channels whose readers should ask again.
   std::vector<ChannelRef> take_awaited() {
     return std::exchange(progressed_, {});

@@ -366,6 +366,14 @@ std::vector<Present> Presence::present(const Followed& followed, const std::vect
 
 void Presence::answer(const PresenceRequest& event, const ChannelLog& log, Followed& followed) {
   if (followed.ours.count(event.conn) != 0) insert_sorted(followed.watchers, event.conn);
+  // Before the list is made, which takes far longer than a refusal.
+  const Connection* const to = connections_.find(event.conn);
+  if (to == nullptr || !connections_.has_room(*to)) {
+    turn_bytes_ += kRefusalBytes;
+    turn_.emit(
+        SendError{event.conn, event.id, ErrorCode::rate_limited, "earlier messages have to be read first", kRetryMs});
+    return;
+  }
   // Thousands may ask at once: they share one list.
   std::shared_ptr<const std::vector<Present>> clients = followed.last_answer.lock();
   if (!clients) {
@@ -377,12 +385,7 @@ void Presence::answer(const PresenceRequest& event, const ChannelLog& log, Follo
           kPresentBytes + one.client.size() + one.node.size() + (one.user ? bytes_of(*one.user) : 0);
   }
   const std::size_t bytes = followed.answer_bytes;
-  if (!connections_.take_room(event.conn, bytes)) {
-    turn_bytes_ += kRefusalBytes;
-    turn_.emit(
-        SendError{event.conn, event.id, ErrorCode::rate_limited, "earlier messages have to be read first", kRetryMs});
-    return;
-  }
+  connections_.take_room(event.conn, bytes);
   turn_bytes_ += bytes;
   SendPresence reply{event.conn, event.id, log.name, std::move(clients), followed.total, bytes};
   for (const NodeIx peer : cluster_.peers()) {

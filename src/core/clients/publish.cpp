@@ -1,23 +1,22 @@
 #include "core/clients/publish.h"
 
 #include <algorithm>
-#include <string_view>
-#include <unordered_map>
 #include <utility>
 
 #include "base/reserved_names.h"
+#include "base/size_text.h"
+#include "model/drawing_size.h"
 #include "model/removal_marks.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh::core {
 namespace {
 
-/// A removal may name strokes so far past this node's heads: its client may have seen them at another node.
-constexpr Seq kNamedAheadMax = 1000;
-constexpr std::uint32_t kNamedAheadRetryMs = 250;
 /// The origins in one removal of this node. With their marks and the longest node ids they fit into kRemovesBytesMax.
 constexpr std::ptrdiff_t kOriginsPerRemoval = 400;
 
-Stroke stroke_of(Publish&& publish) {
+/// Moves the contents out of the publish.
+Stroke take_stroke(Publish& publish) {
   Stroke stroke;
   stroke.client = std::move(publish.client);
   stroke.op = publish.op;
@@ -52,8 +51,12 @@ Refusal unknown_op(const Channel& channel) {
 
 void Publisher::publish(ChannelLog& log, Publish&& publish) {
   const Asker asker{publish.conn, publish.id};
+  const std::string caller = publish.caller;
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
+    if (!caller.empty())
+      turn_.log(Severity::info,
+                caller + " permanently removes " + (is_file(log.name) ? "the file " : "strokes of ") + log.name);
     const StrokePtr numbered = append(log, std::move(*stroke));
     acks_.add(log, numbered->origin, {numbered->seq, asker, numbered->ts});
   } else if (const auto* const known = std::get_if<KnownOp>(&decision)) {
@@ -92,9 +95,9 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
   if (logs_.lacks_own(log)) {
     return Refusal{ErrorCode::unavailable,
                    "the node needs the drawing from its homes first, and none has answered; use another node",
-                   kNamedAheadRetryMs, true};
+                   kRoundAgainMs, true};
   }
-  if (known) return removal_of(*known, std::move(publish.user));
+  if (known) return within_limit(log, removal_of(*known, std::move(publish.user)), publish);
   if (publish.removes != nullptr) {
     if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
   }
@@ -103,7 +106,20 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
     return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
   }
   if (publish.removes_op) return unknown_op(log.name);
-  return stroke_of(std::move(publish));
+  return within_limit(log, take_stroke(publish), publish);
+}
+
+Publisher::Decision Publisher::within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const {
+  const Allowance allowance =
+      std::max(publish.allowance, stroke.data.empty() ? Allowance::twice_the_limit : Allowance::limit);
+  const std::uint64_t limit = size_limits_.exceeded_by(log, counted_bytes(stroke) + publish.announced_bytes, allowance);
+  if (limit == 0) return std::move(stroke);
+  // The close frame of a Yjs client has room for 123 bytes.
+  const char* const remedy = stroke.data.empty() ? "At twice that size, only its owner can remove anything"
+                                                 : "Remove something permanently, or raise the limit";
+  return Refusal{ErrorCode::storage_full,
+                 "the drawing is full: its size limit is " + format_size(limit) + " (size_limits). " + remedy,
+                 kFullRetryMs, false, limit};
 }
 
 /// The stroke that has the publish's op, as far as this node knows.
@@ -123,48 +139,22 @@ std::optional<Refusal> Publisher::refusal(bool no_room) const {
   if (clocks_.is_wrong()) {
     return Refusal{ErrorCode::unavailable, "the node's clock is " + clocks_.error(), 5000};
   }
-  if (no_room) return Refusal{ErrorCode::storage_full, "the node's store is full", 5000};
+  if (no_room) return Refusal{ErrorCode::storage_full, kStoreFullText, 5000};
   if (memory_full_) return Refusal{ErrorCode::unavailable, "the node is short of memory", 500};
   if (!logs_.takes_publishes()) return Refusal{ErrorCode::unavailable, "the node's disk is behind", 250};
   return std::nullopt;
 }
 
-/// A removal must not name strokes that nobody has drawn yet, or that this node is far from having: it could hide later
-/// strokes.
+/// RemovalChecks has dealt with the strokes of all other processes.
 std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const RangeSet& removes) const {
-  // Strokes that are removed for good are named by their epoch alone. A removal can have very many such names.
-  std::unordered_map<std::string_view, Seq> by_epoch;
-  if (removes_for_good(removes)) {
-    for (const auto& [origin, origin_log] : log.origins)
-      by_epoch.emplace(epoch_of(origin), origin_log.appended());
-  }
-  const auto appended_of = [&](std::string_view name) -> Seq {
-    if (const std::string_view epoch = forgotten_epoch(name); !epoch.empty()) {
-      const auto found = by_epoch.find(epoch);
-      return found == by_epoch.end() ? 0 : found->second;
-    }
-    const OriginLog* const origin_log = log.find(name);
-    return origin_log == nullptr ? 0 : origin_log->appended();
-  };
-  // An ended process adds no strokes. After a restore, clients may know many of its strokes that no node will ever have.
-  const auto has_ended = [this](std::string_view name) {
-    const Epoch epoch(forgotten_epoch(name).empty() ? epoch_of(name) : forgotten_epoch(name));
-    const auto runs_another = [&](NodeIx node) { return membership_.up(node) && !membership_.is_peer(node, epoch); };
-    return std::all_of(cluster_.contacts().begin(), cluster_.contacts().end(), runs_another);
-  };
-  bool is_far_ahead = false;
+  const OriginLog* const own = log.find_own();
   for (const auto& [name, ranges] : removes.entries()) {
-    const Seq last = ranges.back().last;
-    const Seq appended = is_replacement_mark(name) ? last : appended_of(name);
-    const bool is_own = name == logs_.own() || forgotten_epoch(name) == epoch_of(logs_.own());
-    if (is_own && last > appended) {
+    if (ranges.back().last <= (own == nullptr ? 0 : own->appended())) continue;
+    const auto target = target_of(name);
+    if (target && target->epoch == epoch_of(logs_.own()))
       return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
-    }
-    is_far_ahead = is_far_ahead || (last > appended + kNamedAheadMax && !has_ended(name));
   }
-  if (!is_far_ahead) return std::nullopt;
-  return Refusal{ErrorCode::unavailable, "`removes` names strokes that this node does not have yet", kNamedAheadRetryMs,
-                 true};
+  return std::nullopt;
 }
 
 StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
@@ -175,7 +165,7 @@ StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
 StrokePtr Publisher::append_uncounted(ChannelLog& log, Stroke&& stroke) {
   StrokePtr numbered = logs_.number(log, std::move(stroke));
   if (logs_.durability() == Durability::async) {
-    fan_out_.deliver(log, numbered);
+    fan_out_.deliver(log, log.of_own(), numbered);
     forwarding_.forward(log);
   }
   return numbered;

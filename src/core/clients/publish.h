@@ -15,6 +15,7 @@
 
 #include "core/clients/fan_out.h"
 #include "core/clients/repeated_publishes.h"
+#include "core/clients/size_limits.h"
 #include "core/cluster/timing.h"
 #include "core/log/basics.h"
 #include "core/replication/forwarding.h"
@@ -31,23 +32,25 @@ struct Refusal {
   std::string message;         ///< for people
   std::uint32_t retry_ms = 0;  ///< see SendError
   bool lacks_strokes = false;  ///< this node asks its peers for them
+  std::uint64_t limit = 0;     ///< see SendError
 };
 
 inline SendError error_for(const Asker& asker, Refusal refusal) {
-  return {asker.conn, asker.id, refusal.code, std::move(refusal.message), refusal.retry_ms};
+  return {asker.conn, asker.id, refusal.code, std::move(refusal.message), refusal.retry_ms, {}, refusal.limit};
 }
 
 class Publisher : Basics {
  public:
   Publisher(const Basics& basics, CatchUp& catch_up, Forwarding& forwarding, FanOut& fan_out, const LostStrokes& lost,
-            PendingAcks& acks, RepeatedPublishes& repeated)
+            PendingAcks& acks, RepeatedPublishes& repeated, const SizeLimits& size_limits)
       : Basics(basics),
         catch_up_(catch_up),
         forwarding_(forwarding),
         fan_out_(fan_out),
         lost_(lost),
         acks_(acks),
-        repeated_(repeated) {}
+        repeated_(repeated),
+        size_limits_(size_limits) {}
 
   /// `log`: of the publish's channel.
   void publish(ChannelLog& log, Publish&& publish);
@@ -112,6 +115,8 @@ class Publisher : Basics {
   using Decision = std::variant<Refusal, KnownOp, Stroke, Publish>;
 
   Decision decide(const ChannelLog& log, Publish&& publish) const;
+  /// The stroke, or its refusal for the drawing's size limit. `publish`: from which the stroke was moved.
+  Decision within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const;
   std::optional<KnownOp> find_op(const Publish& publish) const;
   std::optional<Refusal> check_removes(const ChannelLog& log, const RangeSet& removes) const;
 
@@ -121,6 +126,7 @@ class Publisher : Basics {
   const LostStrokes& lost_;
   PendingAcks& acks_;
   RepeatedPublishes& repeated_;
+  const SizeLimits& size_limits_;
 
   StoreFill fill_;
   bool memory_full_ = false;

@@ -60,6 +60,10 @@ class RepeatedPublishes : Basics {
   std::size_t asked() const {
     return questions_.size();
   }
+  /// The publishes that wait, for their turn or for an answer.
+  std::size_t size() const {
+    return channels_.size();
+  }
 
  private:
   /// A question takes some hundredths of a millisecond here and at each peer: this is a fifth of a processor.

@@ -28,7 +28,8 @@ Signals::Signals(const Basics& basics, Connections& connections, const InFlight&
 
 void Signals::on_client(SignalSent& event) {
   if (!event.to.empty()) return route(event);
-  add(event.channel, QueuedSignal{event.conn, std::move(event.signal)}, connections_.share(event.conn));
+  const std::uint64_t share = is_http(event.conn) ? event.share : connections_.share(event.conn);
+  add(event.channel, QueuedSignal{event.conn, std::move(event.signal)}, share);
 }
 
 void Signals::on_peer(NodeIx peer, const SignalMessage& message) {

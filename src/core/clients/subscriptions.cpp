@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "base/sorted.h"
 #include "core/cluster/timing.h"
 #include "inkmesh/core_status.h"
@@ -42,6 +43,11 @@ Mode mode_of(StartAt::Kind kind) {
 
 Recipients only(ConnId conn) {
   return std::make_shared<const std::vector<ConnId>>(1, conn);
+}
+
+/// The cursor as `subscribed` and `live` tell it to that connection.
+Cursor told_cursor(ConnId conn, const ChannelLog& log, const Cursor& cursor) {
+  return is_plain(conn) ? FoldedCursor(log, cursor).id() : cursor;
 }
 
 }  // namespace
@@ -162,6 +168,10 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   subscriber.generation = ++last_generation_;
   subscriber.since_ms = turn_.ms();
   fan_out_.add(event.conn, log);
+  if (is_plain(event.conn)) {
+    ++log.plain_subscribers;
+    log.duplicate_search.is_wanted = true;
+  }
   ++figures_.subscriptions;
   answer_by_.push_back({turn_.ms() + kAnswerMs, {event.conn, &log}});
   subscriber.round = catch_up_.request_round(log);
@@ -169,16 +179,39 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
     subscriber.since = event.start.since;
   } else if (event.start.kind == StartAt::Kind::last) {
     subscriber.last = event.start.last;
-  } else if (event.start.kind != StartAt::Kind::live) {
+  } else if (event.start.kind == StartAt::Kind::live) {
+    subscriber.own_head = log.last_had(logs_.own());
+  } else if (is_folded(event.start.cursor)) {
+    subscriber.cursor = event.start.cursor;
+    subscriber.is_folded = true;
+  } else {
     begin_at(client, log, subscriber, event.start.cursor);
   }
   queue(client, log, subscriber);
   return !again;
 }
 
-void Subscriptions::begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor) {
-  turn_.emit(SendSubscribed{client.conn, subscriber.id, log.name, subscriber.mode, cursor});
+void Subscriptions::begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor,
+                             std::optional<PaintingPlace> before) {
+  turn_.emit(SendSubscribed{client.conn, subscriber.id, log.name, subscriber.mode,
+                            told_cursor(client.conn, log, cursor), std::move(before)});
   subscriber.cursor = std::move(cursor);
+}
+
+bool Subscriptions::unfold_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (waits_for_history(client, log, subscriber)) return false;
+  std::optional<Cursor> cursor = unfolded(log, *subscriber.cursor);
+  if (!cursor && is_plain(client.conn)) {
+    // The error ends the request. Until its connection has closed, the subscriber must not be served.
+    turn_.emit(unfolding_error(client.conn, subscriber.id, catch_up_.complete(log, subscriber.round)));
+    subscriber.reading = true;
+    return false;
+  }
+  // Other readers discard what they have when they are told another mode.
+  if (!cursor) subscriber.mode = Mode::full;
+  subscriber.is_folded = false;
+  begin_at(client, log, subscriber, std::move(cursor).value_or(Cursor()));
+  return true;
 }
 
 bool Subscriptions::unsubscribe(ConnId conn, ChannelLog& log) {
@@ -196,7 +229,12 @@ bool Subscriptions::subscribed(ConnId conn, const ChannelLog& log) const {
 void Subscriptions::remove(Client& client, ChannelLog& log) {
   Subscriber& subscriber = client.subscribers.at(&log);
   set_paused(client, subscriber, false);
-  if (subscriber.search != 0) newest_.cancel(subscriber.search);
+  if (is_plain(client.conn)) {
+    --log.plain_subscribers;
+    if (subscriber.search != 0) painted_.cancel(subscriber.search);
+  } else if (subscriber.search != 0) {
+    newest_.cancel(subscriber.search);
+  }
   forget_cursor(client, subscriber);
   connections_.remove_subscription(client.connection);
   if (subscriber.awaiting) {
@@ -243,6 +281,7 @@ void Subscriptions::give_cursors(ChannelLog& log, const std::vector<FanOut::Stop
 void Subscriptions::follow(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   subscriber.state = State::following;
   subscriber.cursor = Cursor{};
+  subscriber.plain = nullptr;
   forget_cursor(client, subscriber);
   fan_out_.follow(client.conn, log);
 }
@@ -266,7 +305,7 @@ void Subscriptions::rewind(ChannelLog& log) {
 
 void Subscriptions::on_duplicates(const std::vector<Channel>& channels) {
   for (const Channel& channel : channels) {
-    if (ChannelLog& log = logs_.at(channel); log.may_have_orphans()) rewind(log);
+    if (ChannelLog& log = logs_.at(channel); log.may_have_orphans() || log.plain_subscribers != 0) rewind(log);
   }
 }
 
@@ -297,6 +336,8 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   if (!orphans_.may_serve(log)) return await_complete(client, log, subscriber);
   // Peers send erased strokes before their removals, and this node's copy may be old.
   if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
+  if (subscriber.is_folded && !unfold_cursor(client, log, subscriber)) return;
+  if (is_plain(client.conn) && !prepare_plain(client, log, subscriber)) return;
   if (!subscriber.cursor && subscriber.mode == Mode::last) return find_newest(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
   if (!subscriber.cursor && subscriber.since) {
@@ -313,68 +354,102 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
     for (const auto& [origin, origin_log] : log.origins) {
       if (origin != logs_.own() && origin_log.appended() != 0) start.raise(origin, origin_log.appended());
     }
+    // The client may have published since its request.
+    start.set(logs_.own(), std::min(start.at(logs_.own()), subscriber.own_head));
     begin_at(client, log, subscriber, std::move(start));
   }
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
   if (log.withheld.lacks_stored) return request_read(client, log, subscriber);
+  if (is_plain(client.conn)) return replay_plain(client, log, subscriber);
+  if (subscriber.newest) subscriber.newest->check_duplicates(log);
   // This fits, but for a single larger stroke.
   const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
   Strokes strokes;
   std::size_t bytes = 0;
   for (const auto& [origin, origin_log] : log.origins) {
-    for (Seq seq = subscriber.cursor->at(origin) + 1; seq <= origin_log.visible(); ++seq) {
+    const Seq end = replay_end(subscriber, origin_log);
+    for (Seq seq = subscriber.cursor->at(origin) + 1; seq <= end; ++seq) {
       StrokePtr stroke = origin_log.recent(seq);
       if (stroke == nullptr) return request_read(client, log, subscriber);
       seq = stroke->seq;
       stroke = log.withheld.for_client(stroke);
       if (bytes > sent_bytes) {
-        send(client, subscriber, std::move(strokes), bytes);
+        send(client, log, subscriber, std::move(strokes), bytes);
         return queue(client, log, subscriber);
       }
       bytes += stroke_bytes(*stroke);
       strokes.push_back(std::move(stroke));
     }
   }
-  if (!strokes.empty()) send(client, subscriber, std::move(strokes), bytes);
+  if (!strokes.empty()) {
+    send(client, log, subscriber, std::move(strokes), bytes);
+    // That may have moved its end.
+    if (subscriber.newest) return queue(client, log, subscriber);
+  }
+  if (subscriber.newest) return end_newest(client, log, subscriber);
+  end_replay(client, log, subscriber);
+}
+
+void Subscriptions::end_replay(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  const Cursor visible = log.visible();
+  require(subscriber.cursor->covers(visible), "a replay ends only when the subscriber has all visible strokes");
   // A subscriber that has seen strokes which are missing here must not get them twice: it stays out of the common frame.
-  if (log.visible().covers(*subscriber.cursor)) follow(client, log, subscriber);
+  if (visible.covers(*subscriber.cursor)) follow(client, log, subscriber);
   tell_live(client, log, subscriber);
 }
 
-void Subscriptions::find_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
+Seq Subscriptions::replay_end(const Subscriber& subscriber, const OriginLog& origin_log) {
+  const Seq visible = origin_log.visible();
+  return subscriber.newest ? std::min(visible, subscriber.newest->end().at(origin_log.origin())) : visible;
+}
+
+bool Subscriptions::waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   // Otherwise the subscriber would get all that has not arrived yet.
-  if (turn_.ms() >= subscriber.since_ms + kAnswerMs && catch_up_.is_fetching(log)) {
-    subscriber.since_ms = turn_.ms();
-    answer_by_.push_back({turn_.ms() + kAnswerMs, {client.conn, &log}});
-  }
-  if (awaits_history(log, subscriber)) return await_complete(client, log, subscriber);
+  if (turn_.ms() >= subscriber.since_ms + kAnswerMs && catch_up_.is_fetching(log)) extend_wait(client, log, subscriber);
+  if (!awaits_history(log, subscriber)) return false;
+  await_complete(client, log, subscriber);
+  return true;
+}
+
+void Subscriptions::find_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (waits_for_history(client, log, subscriber)) return;
   subscriber.reading = true;
+  const NewestReplay::Basis basis{has_history(log, subscriber), logs_.generation(), log.duplicate_search.version};
   // remove() cancels the search, so the references stay valid.
-  const auto begin = [this, &client, &log, &subscriber](NewestStrokes::Start&& start) {
+  const auto begin = [this, &client, &log, &subscriber, basis](NewestStrokes::Start&& start) {
     subscriber.search = 0;
     subscriber.reading = false;
-    begin_at(client, log, subscriber, std::move(start.cursor));
+    if (!start.cursor.empty()) subscriber.newest = std::make_unique<NewestReplay>(basis, start.heads);
+    begin_at(client, log, subscriber, std::move(start.cursor), std::move(start.before));
     queue(client, log, subscriber);
   };
   subscriber.search = newest_.find({&log, subscriber.last, client.connection.share, false, begin});
 }
 
+/// True if the visible strokes are the complete history.
+bool Subscriptions::has_history(ChannelLog& log, const Subscriber& subscriber) const {
+  if (!catch_up_.complete(log, subscriber.round)) return false;
+  const Cursor& heads = catch_up_.complete_heads(log);
+  return orphans_.may_complete(log, heads) && log.visible().covers(heads);
+}
+
 /// While too few nodes can be reached for a complete history, it waits for what those have.
 bool Subscriptions::awaits_history(ChannelLog& log, const Subscriber& subscriber) const {
   if (turn_.ms() >= subscriber.since_ms + kAnswerMs) return false;
-  if (catch_up_.complete(log, subscriber.round)) return !orphans_.may_complete(log, catch_up_.complete_heads(log));
+  if (catch_up_.complete(log, subscriber.round)) return !has_history(log, subscriber);
   return catch_up_.can_complete(log) ? !catch_up_.waits_for_distant(log) : !catch_up_.asked(log, subscriber.round);
 }
 
-void Subscriptions::send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes) {
+void Subscriptions::send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes,
+                         std::size_t bytes) {
+  if (subscriber.newest) subscriber.newest->on_sent(log, strokes);
   DeliverStrokes deliver{only(client.conn), std::move(strokes), bytes};
   if (is_stream(client.conn)) {
     deliver.cursor = std::make_shared<const Cursor>(*subscriber.cursor);
     deliver.id_bytes = id_bytes_of(*subscriber.cursor, bytes);
   }
-  for (const StrokePtr& stroke : deliver.strokes)
-    subscriber.cursor->raise(stroke->origin, stroke->seq);
+  move_past(*subscriber.cursor, deliver.strokes);
   client.connection.unsent_bytes += bytes + deliver.id_bytes;
   turn_bytes_ += bytes + deliver.id_bytes;
   subscriber.served = true;
@@ -396,14 +471,36 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   } else {
     read.since = subscriber.since;
   }
-  read.limit_bytes = std::min(subscriber.served ? kReadBytes : kFirstReadBytes, connections_.part_bytes());
-  read.limit_strokes = kReadStrokes;
+  if (subscriber.newest) {
+    // The later strokes of an origin that has reached its end could fill the whole page.
+    for (const auto& [origin, origin_log] : log.origins) {
+      if (read.after.at(origin) >= replay_end(subscriber, origin_log)) read.after.set(origin, kNumberMax);
+    }
+  }
+  read.limit_bytes = read_bytes(subscriber);
+  // Outside its walk, a plain stream uses no strokes of the answer.
+  read.limit_strokes = is_plain(client.conn) ? 1 : kReadStrokes;
   read.is_for_client = true;
+  std::optional<WindowRead> window;
+  if (subscriber.plain && subscriber.plain->walk && !subscriber.plain->walk->has_ended()) {
+    window.emplace(log, *subscriber.plain->walk, read.limit_bytes);
+    if (window->stored()) {
+      read = *window->stored();
+    } else {
+      window.reset();
+    }
+  }
   client.connection.reserved_bytes += read.limit_bytes;
   reads_waiting_.charge(client.reads, read.limit_bytes);
   ++reads_;
   const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes, log.duplicate_search.version};
-  store_.send(std::move(read), [this, asked](const ReadDone& done) { on_read(asked, done); });
+  store_.send(std::move(read), [this, asked, window](const ReadDone& done) { on_read(asked, window, done); });
+}
+
+std::size_t Subscriptions::read_bytes(const Subscriber& subscriber) const {
+  // A plain stream may have to read much before it is served anything, and its walk takes several origins at once.
+  const bool is_first = !subscriber.served && !subscriber.plain;
+  return std::min(is_first ? kFirstReadBytes : kReadBytes, connections_.part_bytes());
 }
 
 void Subscriptions::start_waiting_reads() {
@@ -424,7 +521,7 @@ void Subscriptions::start_waiting_reads() {
   }
 }
 
-void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
+void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>& window, const ReadDone& done) {
   --reads_;
   ChannelLog& log = *asked.log;
   const bool is_first_read = log.withheld.lacks_stored;
@@ -441,6 +538,8 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
     return queue(*client, log, *subscriber);
   const bool begins = !subscriber->cursor;
   if (begins) begin_at(*client, log, *subscriber, done.after);
+  if (window) return send_plain(*client, log, *subscriber, *window, done);
+  if (is_plain(asked.conn)) return queue(*client, log, *subscriber);
   Strokes strokes;
   strokes.reserve(done.strokes.size());
   std::size_t bytes = 0;
@@ -448,6 +547,7 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
     // The store may be ahead of its reports.
     const OriginLog* origin_log = log.find(stroke->origin);
     if (origin_log == nullptr || stroke->seq > origin_log->visible()) continue;
+    if (first_seq(*stroke) > replay_end(*subscriber, *origin_log)) continue;
     strokes.push_back(log.withheld.for_client(stroke));
     bytes += stroke_bytes(*strokes.back());
   }
@@ -459,7 +559,7 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
     }
     return;
   }
-  if (!strokes.empty()) send(*client, *subscriber, std::move(strokes), bytes);
+  if (!strokes.empty()) send(*client, log, *subscriber, std::move(strokes), bytes);
   queue(*client, log, *subscriber);
 }
 
@@ -468,6 +568,11 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
 bool Subscriptions::awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const {
   return turn_.ms() < subscriber.since_ms + kAnswerMs && catch_up_.can_complete(log) &&
          !catch_up_.complete(log, subscriber.round) && !catch_up_.waits_for_distant(log);
+}
+
+void Subscriptions::extend_wait(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  subscriber.since_ms = turn_.ms();
+  answer_by_.push_back({turn_.ms() + kAnswerMs, {client.conn, &log}});
 }
 
 void Subscriptions::await_complete(const Client& client, ChannelLog& log, Subscriber& subscriber) {
@@ -494,11 +599,26 @@ void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber&
   const bool waits = caught_up ? turn_.ms() < subscriber.since_ms + kAnswerMs : awaits_complete(log, subscriber);
   if (complete || (!subscriber.told_live && !waits)) {
     const Cursor cursor = subscriber.state == State::following ? log.visible() : *subscriber.cursor;
-    turn_.emit(SendLive{client.conn, log.name, cursor, complete});
+    turn_.emit(SendLive{client.conn, log.name, told_cursor(client.conn, log, cursor), complete});
     subscriber.told_live = true;
     subscriber.told_complete = complete;
   }
   if (!complete) await_complete(client, log, subscriber);
+}
+
+void Subscriptions::end_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  const Cursor& end = subscriber.newest->end();
+  const bool is_exact = subscriber.newest->is_exact(logs_);
+  const bool complete = is_exact && subscriber.cursor->covers(end) && orphans_.may_complete(log, end);
+  if (is_exact && !complete) {
+    if (!std::exchange(subscriber.is_held, true)) extend_wait(client, log, subscriber);
+    if (turn_.ms() < subscriber.since_ms + kAnswerMs) return await_complete(client, log, subscriber);
+  }
+  turn_.emit(SendLive{client.conn, log.name, *subscriber.cursor, complete});
+  subscriber.told_live = true;
+  subscriber.told_complete = complete;
+  subscriber.newest.reset();
+  queue(client, log, subscriber);
 }
 
 /// It has everything else. Until the repair, which may have to wait for a node that is down, it is told so like a subscriber of
@@ -507,7 +627,8 @@ void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subsc
   read_again_.push_back({turn_.ms() + kReadDamagedMs, {client.conn, &log}});
   if (subscriber.told_live || turn_.ms() < subscriber.since_ms + kAnswerMs) return;
   subscriber.told_live = true;
-  turn_.emit(SendLive{client.conn, log.name, *subscriber.cursor, false});
+  subscriber.newest.reset();
+  turn_.emit(SendLive{client.conn, log.name, told_cursor(client.conn, log, *subscriber.cursor), false});
 }
 
 // ---- the turn -------------------------------------------------------------------------------------------------------
@@ -516,6 +637,8 @@ void Subscriptions::flush() {
   for (ChannelLog* log : catch_up_.take_finished())
     serve_awaiting(*log);
   for (const ChannelRef& log : orphans_.take_awaited())
+    serve_awaiting(*log);
+  for (const ChannelRef& log : removals_.take_awaited())
     serve_awaiting(*log);
   // Subscribers that are queued again wait for the next turn.
   for (std::size_t left = ready_count_; left > 0 && turn_bytes_ < kTurnBytes; --left) {

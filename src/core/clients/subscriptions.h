@@ -26,8 +26,13 @@
 #include "base/fair_queue.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
+#include "core/clients/newest_replay.h"
 #include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
+#include "core/clients/painted_search.h"
+#include "core/clients/plain_events.h"
+#include "core/clients/removal_index.h"
+#include "core/clients/walk_reads.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "inkmesh/effect.h"
@@ -39,13 +44,15 @@ namespace inkmesh::core {
 class Subscriptions : Basics {
  public:
   Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up, Orphans& orphans,
-                NewestStarts& newest)
+                NewestStarts& newest, RemovalIndex& removals, PaintedSearch& painted)
       : Basics(basics),
         connections_(connections),
         fan_out_(fan_out),
         catch_up_(catch_up),
         orphans_(orphans),
-        newest_(newest) {}
+        newest_(newest),
+        removals_(removals),
+        painted_(painted) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
   /// refused: the client has been told.
@@ -98,6 +105,13 @@ class Subscriptions : Basics {
  private:
   /// `following` exactly while FanOut lists it so.
   enum class State { replaying, following, paused };
+  /// Of a plain stream, while it does not follow.
+  struct PlainReplay {
+    PlainEvents events;
+    std::optional<OrderedWalk> walk = {};  ///< through the strokes that were visible when it began
+    TimeUs needed_ts = kNumberMax;         ///< the index of removals must cover this time
+    bool has_skipped = false;              ///< the walk has left out an origin with a damaged record
+  };
   struct Subscriber {
     State state = State::replaying;
     RequestId id = 0;
@@ -107,13 +121,20 @@ class Subscriptions : Basics {
     std::optional<Cursor> cursor;
     std::optional<TimeUs> since;  ///< it begins at this time
     std::uint32_t last = 0;       ///< with Mode::last
-    Ticket search = 0;            ///< of NewestStarts, while it looks for the start
+    Seq own_head = 0;             ///< with Mode::live: the last stroke that this process had numbered at the request
+    Ticket search = 0;            ///< of NewestStarts or PaintedSearch, while it looks for the start
+    /// With Mode::last, from the start to the first `live`. Null if the subscriber gets the whole drawing.
+    std::unique_ptr<NewestReplay> newest;
+    std::unique_ptr<PlainReplay> plain;
+    bool has_waited = false;  ///< a plain stream: for the channel's history
+    bool is_folded = false;   ///< `cursor` is still as the client has sent it
+    bool is_held = false;     ///< `newest` has had to wait for a commit
     bool reading = false;
     bool queued = false;           ///< on ready_
     bool awaiting = false;         ///< in awaiting_
     bool served = false;           ///< it was sent strokes
     std::size_t cursor_bytes = 0;  ///< of the cursor that the client has sent, while it is kept
-    MonotonicMs since_ms = 0;      ///< when it subscribed, or began to wait again for a long history
+    MonotonicMs since_ms = 0;      ///< when it subscribed, or began to wait again
     CatchUp::Round round = 0;      ///< once it is complete, so is the history
     bool told_live = false;        ///< the client has got `live`,
     bool told_complete = false;    ///< and with `complete: true`
@@ -170,18 +191,40 @@ class Subscriptions : Basics {
 
   void serve(Client& client, ChannelLog& log, Subscriber& subscriber);
   void replay(Client& client, ChannelLog& log, Subscriber& subscriber);
-  void begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor);
+  /// The last number of the origin that a replaying subscriber may get now.
+  static Seq replay_end(const Subscriber& subscriber, const OriginLog& origin_log);
+  void end_replay(const Client& client, ChannelLog& log, Subscriber& subscriber);
+  void begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor,
+                std::optional<PaintingPlace> before = {});
+  /// Returns false if the subscriber has no cursor yet.
+  bool unfold_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber);
+  /// If it returns true, the subscriber is served again later.
+  bool waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber);
   void find_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
+  bool has_history(ChannelLog& log, const Subscriber& subscriber) const;
   bool awaits_history(ChannelLog& log, const Subscriber& subscriber) const;
-  void send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes);
+  void send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes, std::size_t bytes);
   /// It waits among all that want to read: what comes later must not be first.
   void request_read(Client& client, ChannelLog& log, Subscriber& subscriber);
   void start_read(Client& client, ChannelLog& log, Subscriber& subscriber);
-  void on_read(const Asked& asked, const ReadDone& done);
+  std::size_t read_bytes(const Subscriber& subscriber) const;
+  /// `window`: what a plain stream has read, if it was a step of its walk.
+  void on_read(const Asked& asked, const std::optional<WindowRead>& window, const ReadDone& done);
   void start_waiting_reads();
+
+  // subscriptions_plain.cpp
+  bool prepare_plain(Client& client, ChannelLog& log, Subscriber& subscriber);
+  void find_painted(Client& client, ChannelLog& log, Subscriber& subscriber);
+  void replay_plain(Client& client, ChannelLog& log, Subscriber& subscriber);
+  void send_plain(Client& client, ChannelLog& log, Subscriber& subscriber, const WindowRead& read,
+                  const ReadDone& done);
 
   bool awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const;
   void tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber);
+  /// The first `live` of a subscriber with a NewestReplay.
+  void end_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
+  /// Gives the subscriber another kAnswerMs to get a complete answer.
+  void extend_wait(const Client& client, ChannelLog& log, Subscriber& subscriber);
   void await_complete(const Client& client, ChannelLog& log, Subscriber& subscriber);
   /// Strokes that the subscriber should get next are damaged.
   void wait_for_repair(const Client& client, ChannelLog& log, Subscriber& subscriber);
@@ -192,6 +235,8 @@ class Subscriptions : Basics {
   CatchUp& catch_up_;
   Orphans& orphans_;
   NewestStarts& newest_;
+  RemovalIndex& removals_;
+  PaintedSearch& painted_;
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open
   FairQueue ready_;                   ///< clients with subscribers to be served

@@ -12,13 +12,25 @@ void Clocks::note_time(NodeIx peer, TimeUs wall_us) {
   const auto theirs = static_cast<std::int64_t>(wall_us);
   const auto ours = static_cast<std::int64_t>(turn_.now().wall_us);
   const auto transit_ms = static_cast<std::int64_t>(membership_.round_trip_ms(peer) / 2);
-  offsets_[peer] = Offset{(theirs - ours) / 1000 + transit_ms, membership_.session(peer)};
+  offsets_[peer] = Offset{(theirs - ours) / 1000 + transit_ms, membership_.session(peer), wall_us, turn_.ms()};
   lead_sessions_ = 0;
 }
 
 std::optional<std::int64_t> Clocks::offset_ms(NodeIx peer) const {
   const std::optional<Offset>& offset = offsets_[peer];
   return offset && offset->session >= membership_.process_began(peer) ? std::optional(offset->ms) : std::nullopt;
+}
+
+TimeUs Clocks::earliest_time(NodeIx peer) const {
+  TimeUs time_us = turn_.now().wall_us;
+  if (offset_ms(peer)) {
+    // By the monotonic clock, because our wall clock may have been set since the heartbeat.
+    const TimeUs theirs_us = offsets_[peer]->sent_us + (turn_.ms() - offsets_[peer]->heard_ms) * 1000;
+    // A clock that is further ahead is about to be corrected, and numbers no strokes until then.
+    time_us = std::min(theirs_us, time_us + TimeUs{kClockOffsetMaxMs} * 1000);
+  }
+  // The monotonic clock is rounded to milliseconds.
+  return time_us - std::min<TimeUs>(time_us, 1000);
 }
 
 /// Two nodes alone cannot tell which clock is wrong: each takes its own for right.

@@ -32,6 +32,8 @@ class Clocks {
 
   /// How far the peer's clock is ahead of ours. Nothing: its current process has sent no heartbeat.
   std::optional<std::int64_t> offset_ms(NodeIx peer) const;
+  /// A time that the peer's clock has passed, unless it was set back since its last heartbeat. Without a heartbeat, our own clock counts.
+  TimeUs earliest_time(NodeIx peer) const;
   /// How far our clock is ahead of the median of all clocks, ours included.
   std::int64_t lead_ms() const;
   /// "70 s off the median of all nodes".
@@ -55,6 +57,8 @@ class Clocks {
   struct Offset {
     std::int64_t ms = 0;
     std::uint32_t session = 0;  ///< in which it was measured
+    TimeUs sent_us = 0;         ///< the peer's time in that heartbeat
+    MonotonicMs heard_ms = 0;
   };
   struct Furthest {
     TimeUs ts = 0;

@@ -44,7 +44,8 @@ DurableState::DurableState(Turn& turn, const ClusterMap& cluster, NodeState stat
 }
 
 void DurableState::flush() {
-  if (std::exchange(is_changed_, false)) turn_.emit(MetaEntry{kStateEntry, encode_state(state_)});
+  if (is_changed_ || is_changed_lazily_) turn_.emit(MetaEntry{kStateEntry, encode_state(state_), !is_changed_});
+  is_changed_ = is_changed_lazily_ = false;
 }
 
 void DurableState::note_list() {

@@ -26,6 +26,11 @@ class DurableState {
   KnownNode& edit(const NodeId& node) {
     return edit().nodes[node];
   }
+  /// For a change that may reach the disk a second later, and that strokes should not wait for.
+  KnownNode& edit_lazily(const NodeId& node) {
+    is_changed_lazily_ = true;
+    return state_.nodes[node];
+  }
   /// At the end of each turn, before its Append.
   void flush();
 
@@ -59,6 +64,7 @@ class DurableState {
   NodeState state_;
   const Epoch epoch_;
   bool is_changed_ = false;
+  bool is_changed_lazily_ = false;
 };
 
 }  // namespace inkmesh::core

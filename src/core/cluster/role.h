@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
+#include "inkmesh/problem.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::core {
@@ -27,8 +29,8 @@ struct RoleFacts {
 };
 
 struct Role {
-  /// For people: why the node accepts no clients or publishes. Empty: it is a member.
-  std::string excluded = {};
+  /// Why the node accepts no clients or publishes. Nothing: it is a member.
+  std::optional<Problem> excluded = {};
   /// The cluster sends it nothing, so it learns of no deletion or revocation, and must serve no reader.
   bool is_shut_out = false;
   /// False if the cluster might never collect a stroke that this node acknowledges.

@@ -93,6 +93,9 @@ constexpr MonotonicMs kLookAgainMs = 3000;
 /// A publish that was sent again waits this long for peers that may know it.
 constexpr MonotonicMs kHoldRetryMs = kReplyMs + kTickMs;
 
+/// A removal of strokes that this node lacks waits this long for peers that may have them.
+constexpr MonotonicMs kCheckRemovalMs = 3 * kTickMs;
+
 /// Publishes are refused for this long after the store had no room for an append.
 constexpr MonotonicMs kNoSpaceMs = 2000;
 

@@ -114,14 +114,18 @@ void Witnesses::on_session(NodeIx peer) {
 
 void Witnesses::tick() {
   may_owe_ = true;  // a peer may have become reachable
-  if (turn_.ms() >= save_ms_) save();
+  if (turn_.ms() < save_ms_) return;
+  for (const NodeIx peer : cluster_.contacts()) {
+    StorePosition& unsaved = peers_[peer].unsaved;
+    if (unsaved.epoch.empty()) continue;
+    state_.edit_lazily(cluster_.id(peer)).witnessed = std::exchange(unsaved, {});
+    save_ms_ = turn_.ms() + kSaveReportsMs;
+  }
 }
 
 void Witnesses::save() {
-  for (const NodeIx peer : cluster_.contacts()) {
-    if (!peers_[peer].unsaved.epoch.empty()) save_ms_ = turn_.ms() + kSaveReportsMs;
+  for (const NodeIx peer : cluster_.contacts())
     save(peer);
-  }
 }
 
 void Witnesses::save(NodeIx peer) {

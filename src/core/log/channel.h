@@ -9,6 +9,7 @@
 // Fields with an `owner` belong to that part. All else that a part knows of a channel is private to it (channel_states.h).
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -85,6 +86,8 @@ class OriginLog {
   std::vector<PeerProgress> peers;       ///< owner: PeerCopies; by peer
   bool head_update_queued = false;       ///< owner: Replication
   std::vector<PendingAck> pending_acks;  ///< owner: PendingAcks; by seq
+  /// Owner: FanOut; the cursor that all following subscribers share. It is reset when the log is loaded, or loses strokes.
+  Seq fanned_out = 0;
 
  private:
   friend class ChannelCache;
@@ -114,14 +117,27 @@ struct ChannelState {
 
 /// How far Withheld::duplicates is up to date: see core/clients/orphans.h.
 struct DuplicateSearch {
-  bool is_stale = false;     ///< the store may have duplicates that no search has read
-  bool is_running = false;   ///< or queued. Readers wait
+  bool is_wanted = false;   ///< a reader has asked for strokes without duplicates, so they matter also without removals
+  bool is_stale = false;    ///< the store may have duplicates that no search has read
+  bool is_running = false;  ///< or queued. Readers wait
   bool has_history = false;  ///< searches also read the history, because strokes were expunged
   std::uint32_t version =
       0;  ///< rises with each search and each change of the orphans. Reads that span it are repeated
   MonotonicMs remove_again_ms = 0;  ///< when the removal of the remaining orphans may be repeated
+  TimeUs oldest_meanwhile =
+      kNumberMax;  ///< of the strokes that were committed since the running search got its last page
   std::vector<std::shared_ptr<const RangeSet>>
       removed_meanwhile;  ///< committed since the running search got its last page
+};
+
+/// About the memory of a channel with one origin and one subscriber, including what the parts keep of it.
+constexpr std::size_t kChannelMemoryBytes = 4096;
+
+/// The size of a drawing at this node (model/drawing_size.h), which its channels share while they are in memory.
+struct DrawingSize {
+  bool is_loaded = false;
+  std::uint64_t bytes = 0;           ///< with strokes that are appended and not committed yet
+  std::uint64_t reviewed_bytes = 0;  ///< owner: SizeLimits; as of its last review
 };
 
 struct ChannelLog {
@@ -148,6 +164,8 @@ struct ChannelLog {
 
   Withheld withheld;
   DuplicateSearch duplicate_search;  ///< owner: Orphans
+  /// Owner: Subscriptions. While there are any, a peer's stroke becomes visible only with its commit.
+  std::uint32_t plain_subscribers = 0;
 
   MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; publishes wait until then for a dropped copy
   bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
@@ -194,6 +212,18 @@ struct ChannelLog {
   std::uint64_t committed_strokes() const {
     return committed_strokes_;
   }
+  DrawingSize& drawing() const {
+    return *drawing_;
+  }
+  /// The channel has grown or shrunk, and with it its drawing.
+  void add_bytes(std::uint64_t bytes) {
+    bytes_ += bytes;
+    drawing_->bytes += bytes;
+  }
+  void free_bytes(std::uint64_t bytes) {
+    bytes_ -= std::min(bytes_, bytes);
+    drawing_->bytes -= std::min(drawing_->bytes, bytes);
+  }
   /// The latest time of a stroke.
   TimeUs last_ts() const {
     return last_ts_;
@@ -227,6 +257,10 @@ struct ChannelLog {
   bool may_have_orphans() const {
     return last_removal_ts_ != 0 && drawing_of(name) == name;
   }
+  /// The node must know its duplicates before it serves readers.
+  bool watches_duplicates() const {
+    return duplicate_search.is_wanted || may_have_orphans();
+  }
   /// The store may have new duplicates.
   void suspect_duplicates() {
     upkeep.has_duplicates = duplicate_search.is_stale = true;
@@ -247,7 +281,7 @@ struct ChannelLog {
   friend class ChannelStates;
 
   /// The parts that keep a state of channels.
-  static constexpr std::size_t kStates = 3;
+  static constexpr std::size_t kStates = 4;
 
   enum class Whereabouts : std::uint8_t { unasked, asked, asked_urgently, known, leaving };
 
@@ -257,6 +291,8 @@ struct ChannelLog {
   OriginLog* own_ = nullptr;  ///< in `origins`
   std::vector<std::reference_wrapper<OriginLog>> active_;
   std::uint64_t committed_strokes_ = 0;
+  std::shared_ptr<DrawingSize> drawing_;
+  std::uint64_t bytes_ = 0;  ///< its own part of that
   std::array<std::unique_ptr<ChannelState>, kStates> states_;
   Whereabouts whereabouts_ = Whereabouts::unasked;
   std::optional<Upkeep> stored_upkeep_;  ///< nothing: the channel counts as changed in the store

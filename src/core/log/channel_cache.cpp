@@ -1,6 +1,7 @@
 #include "core/log/channel_cache.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -21,8 +22,6 @@ constexpr std::size_t kLooksForWoken = 4;
 constexpr std::size_t kPlansWorthAWrite = 2000;
 /// A write may wait for a checkpoint, which takes seconds on a busy node. The next one must take all that have become ready meanwhile.
 constexpr std::size_t kPlansPerWrite = 32'000;
-/// About the memory of a channel with one origin, including what the parts keep of it.
-constexpr std::uint64_t kChannelBytes = 4096;
 
 }  // namespace
 
@@ -63,6 +62,17 @@ bool ChannelCache::is_in_memory(const Channel& channel) const {
   return by_name_.find(channel) != nullptr;
 }
 
+/// The channels of a drawing are neighbours.
+std::shared_ptr<DrawingSize> ChannelCache::drawing_beside(Channels::const_iterator added) const {
+  const auto is_of_drawing = [&](Channels::const_iterator other) {
+    return other->first.first == added->first.first &&
+           drawing_of(other->first.second) == drawing_of(added->first.second);
+  };
+  if (added != channels_.begin() && is_of_drawing(std::prev(added))) return std::prev(added)->second->drawing_;
+  const auto next = std::next(added);
+  return next != channels_.end() && is_of_drawing(next) ? next->second->drawing_ : std::make_shared<DrawingSize>();
+}
+
 ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
   auto log = std::make_unique<ChannelLog>(own_);
   log->name = std::move(name);
@@ -70,7 +80,7 @@ ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
   log->withheld.has_no_history = has_no_history_ && has_no_history_(log->name);
   set_homes(*log);
   ChannelLog& added = *log;
-  channels_.emplace(std::pair(added.hash, added.name), std::move(log));
+  added.drawing_ = drawing_beside(channels_.emplace(std::pair(added.hash, added.name), std::move(log)).first);
   by_name_.at(added.name) = &added;
   awake_.push_back(&added);
   ++woken_;
@@ -189,7 +199,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.whereabouts_ = ChannelLog::Whereabouts::known;
   for (const StoredHead& head : stored.heads) {
     OriginLog& origin_log = log.of(head.origin);
-    origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
+    origin_log.fanned_out = origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
     origin_log.hash_appended_ = origin_log.hash_committed_ = head.running_hash;
     origin_log.ts_ = head.ts;
     origin_log.has_removals_ = head.has_removals;
@@ -198,7 +208,11 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
   }
-  log.withheld.lacks_stored = log.last_removal_ts_ != 0 && drawing_of(log.name) == log.name;
+  log.withheld.lacks_stored = log.last_removal_ts_ != 0 && !is_document(log.name);
+  if (!log.drawing_->is_loaded) *log.drawing_ = {true, stored.drawing_bytes, stored.drawing_bytes};
+  // It has some only if it is loaded again after give_away().
+  if (log.bytes_ > stored.bytes) log.free_bytes(log.bytes_ - stored.bytes);
+  log.bytes_ = stored.bytes;
   log.state_hash_ = state_hash_of(stored.heads);
   log.held_origins_ = static_cast<std::uint32_t>(stored.heads.size());
   channel_origins_max_ = std::max(channel_origins_max_, log.held_origins_);
@@ -206,7 +220,8 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.taken_ = log.last_had(own_);
   log.upkeep = stored.upkeep;
   // The upkeep is stored at eviction, so that of a changed channel is out of date.
-  if (stored.upkeep.has_duplicates || (stored.is_changed && stored.heads.size() > 1)) log.suspect_duplicates();
+  const bool may_have_orphans = stored.heads.size() > 1 || log.last_removal_ts_ != 0;
+  if (stored.upkeep.has_duplicates || (stored.is_changed && may_have_orphans)) log.suspect_duplicates();
   log.stored_upkeep_ = stored.is_changed ? std::nullopt : std::optional(stored.upkeep);
   // A deletion may have come since the query, or the store may have had no room for it.
   if (!log.deletion_) log.deletion_ = stored.deletion ? stored.deletion : deleted_.find(log.name);
@@ -216,12 +231,16 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
 
 void ChannelCache::set_free_memory(std::uint64_t free_bytes, std::size_t open_channels) {
   const std::size_t not_open = awake_.size() - std::min(awake_.size(), open_channels);
-  crowd_ = not_open * kChannelBytes > free_bytes / 4 ? not_open : 0;
+  crowd_ = not_open * kChannelMemoryBytes > free_bytes / 4 ? not_open : 0;
   has_free_memory_ = free_bytes != 0;
 }
 
+bool ChannelCache::has_eviction_backlog() const {
+  return is_crowded() && to_rest_.size() + resting_.size() >= kPlansWorthAWrite;
+}
+
 bool ChannelCache::has_room_for(const ChannelLog& log) const {
-  return has_free_memory_ || log.appended_ms_ != 0 || to_rest_.size() + resting_.size() < kPlansWorthAWrite;
+  return has_free_memory_ || log.appended_ms_ != 0 || to_rest_.size() + resting_.size() < kPlansPerWrite;
 }
 
 MonotonicMs ChannelCache::rest_ms() const {

@@ -102,7 +102,9 @@ class ChannelCache {
   bool is_crowded() const {
     return crowd_ != 0;
   }
-  /// False if a stroke would keep one more channel in memory while none is free, and thousands wait for the store to be evicted.
+  /// It is crowded, and thousands of channels wait for the store to be evicted.
+  bool has_eviction_backlog() const;
+  /// False if a stroke would keep one more channel in memory while none is free, and slowing the senders has not ended that backlog.
   bool has_room_for(const ChannelLog& log) const;
   /// All its strokes are committed, and only the given number of ChannelRefs refer to it.
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
@@ -165,6 +167,7 @@ class ChannelCache {
 
  private:
   ChannelLog& add(Channel name, std::uint64_t hash);
+  std::shared_ptr<DrawingSize> drawing_beside(Channels::const_iterator added) const;
   void set_homes(ChannelLog& log) const;
   void ask_for(ChannelLog& log, Urgency urgency);
   void on_looked_up(const std::vector<ChannelRef>& logs, const LookedUp& answer);

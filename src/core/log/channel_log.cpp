@@ -4,6 +4,7 @@
 
 #include "base/invariant.h"
 #include "core/cluster/timing.h"
+#include "model/drawing_size.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 
@@ -164,7 +165,7 @@ void ChannelLogs::mark_deleted(ChannelLog& log, DeletionPlace deletion) {
     set_head(log, origin_log, 0, 0);
     for (; !origin_log.recent_.empty(); origin_log.recent_.pop_back())
       recent_bytes_ -= stroke_bytes(*origin_log.recent_.back());
-    origin_log.appended_ = origin_log.visible_ = 0;
+    origin_log.appended_ = origin_log.visible_ = origin_log.fanned_out = 0;
     origin_log.hash_appended_ = 0;
   }
 }
@@ -197,6 +198,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
   const std::uint64_t bytes = stroke_bytes(*stroke);
   recent_bytes_ += bytes;
   waiting_bytes_ += bytes;
+  log.add_bytes(counted_bytes(*stroke));
   if (!log.in_recent_) {
     log.in_recent_ = true;
     recent_.push_back({turn_.ms(), &log});
@@ -233,6 +235,7 @@ StrokePtr ChannelLogs::number(ChannelLog& log, Stroke&& given) {
 }
 
 bool ChannelLogs::needs_op_check(const ChannelLog& log, const Stroke& stroke) const {
+  if (log.plain_subscribers != 0) return true;
   if (!log.may_have_orphans()) return false;
   // Waiting adds a flush to the latency. After an ordinary removal it does little harm if an orphan is shown for that long.
   return log.withheld.has_expunged || log.withheld.lacks_stored || stroke.ts + kLateStrokeUs < turn_.now().wall_us;
@@ -319,6 +322,7 @@ ChannelLogs::Batch ChannelLogs::take_back(Ticket ticket) {
   waiting_bytes_ = 0;
   for (const Appended& appended : strokes) {
     OriginLog& origin_log = *appended.origin_log;
+    appended.log->free_bytes(counted_bytes(*appended.stroke));
     while (origin_log.appended_ > origin_log.committed_) {
       require(!origin_log.recent_.empty(), "strokes stay in memory until they are committed");
       recent_bytes_ -= stroke_bytes(*origin_log.recent_.back());
@@ -326,6 +330,7 @@ ChannelLogs::Batch ChannelLogs::take_back(Ticket ticket) {
       origin_log.recent_.pop_back();
     }
     origin_log.hash_appended_ = origin_log.hash_committed_;
+    origin_log.fanned_out = origin_log.committed_;
   }
   return strokes;
 }

@@ -51,6 +51,11 @@ class ChannelLogs : public ChannelCache {
     return waiting_.empty() || waiting_.front().ticket > append;
   }
 
+  /// Rises whenever the store refuses strokes, which may have been visible.
+  std::uint64_t generation() const {
+    return generation_;
+  }
+
   Durability durability() const {
     return durability_;
   }
@@ -65,6 +70,10 @@ class ChannelLogs : public ChannelCache {
     return waiting_bytes_ < run_bytes_max_;
   }
 
+  /// Of the strokes that wait for the store.
+  std::uint64_t waiting_bytes() const {
+    return waiting_bytes_;
+  }
   /// More waits for the store than it writes in some milliseconds.
   bool behind() const {
     return waiting_bytes_ > kBehindBytes;

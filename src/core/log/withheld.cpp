@@ -70,7 +70,8 @@ bool Withheld::has(const Stroke& stroke) const {
 
 StrokePtr Withheld::for_client(const StrokePtr& stroke) const {
   const RangeSet& orphans = duplicates.orphans();
-  const bool is_orphan = !orphans.empty() && stroke->gap == nullptr && orphans.has(stroke->origin, stroke->seq);
+  const bool is_orphan = (!orphans.empty() && stroke->gap == nullptr && orphans.has(stroke->origin, stroke->seq)) ||
+                         duplicates.open().has(*stroke);
   return is_orphan || has(*stroke) ? part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes) : stroke;
 }
 

@@ -18,10 +18,13 @@ constexpr std::int64_t kDay = 1440;
 constexpr std::int64_t kLate = 60;
 /// A span that would make strokes younger by more than this does not grow: a new one begins.
 constexpr std::int64_t kLateMax = 3 * kLate;
+/// Where a new record begins: after the longest `history_days`, so that removed strokes from an older store have a time here.
+constexpr std::int64_t kFirstMinute = 36'500 * kDay;
 
 }  // namespace
 
-WitnessedTime::WitnessedTime(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
+WitnessedTime::WitnessedTime(Turn& turn, const std::map<std::string, std::string>& notes)
+    : turn_(turn), witnessed_ms_(kFirstMinute * kMinuteMs) {
   const auto note = notes.find(kWitnessedEntry);
   if (note == notes.end()) return;
   std::istringstream words(note->second);
@@ -39,6 +42,11 @@ void WitnessedTime::begin() {
   began_ms_ = saved_ms_ = turn_.ms();
   // The first stroke need not wait for the record.
   came(turn_.now().wall_us);
+}
+
+/// A record from before release 1.0.0 began at 0, and that of a restored backup counts from 1970. Neither can reach kFirstMinute.
+WitnessedTime::Minutes WitnessedTime::recorded() const {
+  return now() >= kFirstMinute ? now() - kFirstMinute : now();
 }
 
 WitnessedTime::Minutes WitnessedTime::now() const {
@@ -119,7 +127,7 @@ TimeUs WitnessedTime::older_than(std::uint32_t days) const {
   const Minutes age = days * kDay;
   const Minutes came_before = now() - age;
   // Strokes without a span came when the record began, or before.
-  if (came_before < 0) return 0;
+  if (recorded() < age) return 0;
   auto before = static_cast<Minutes>(turn_.now().wall_us / kMinuteUs) - age;
   for (const Span& span : spans_) {
     if (span.came <= came_before) continue;
@@ -132,7 +140,7 @@ TimeUs WitnessedTime::older_than(std::uint32_t days) const {
 MonotonicMs WitnessedTime::ms_until_older(TimeUs ts, std::uint32_t days) const {
   const Minutes age = days * kDay;
   const auto minute = static_cast<Minutes>(ts / kMinuteUs);
-  Minutes wait = std::max(minute + age - static_cast<Minutes>(turn_.now().wall_us / kMinuteUs), age - now());
+  Minutes wait = std::max(minute + age - static_cast<Minutes>(turn_.now().wall_us / kMinuteUs), age - recorded());
   for (const Span& span : spans_) {
     if (span.first <= minute) wait = std::max(wait, came(span, std::min(minute, span.last)) + age - now());
   }

@@ -38,7 +38,7 @@ class WitnessedTime {
     if (minute < known_first_ || minute > known_last_) add(minute);
   }
 
-  /// For how long the store has been in use, and a minute. Nobody can set this clock.
+  /// A clock that runs while the store is in use, and that nobody can set. Never 0. Only differences have a meaning.
   std::uint64_t minutes() const {
     return static_cast<std::uint64_t>(now()) + 1;
   }
@@ -63,6 +63,8 @@ class WitnessedTime {
   };
 
   Minutes now() const;
+  /// The witnessed time since the record began.
+  Minutes recorded() const;
   static Minutes came(const Span& span, Minutes minute);
   bool extend(Span& span, Minutes minute) const;
   void add(Minutes minute);

@@ -9,12 +9,12 @@
 namespace inkmesh::core {
 
 ListChange::ListChange(const Basics& basics, DurableState& state, LostNodes& lost, Replication& replication,
-                       const PendingAcks& acks, AntiEntropy& anti_entropy)
+                       HistoryHandoff& history, const PendingAcks& acks, AntiEntropy& anti_entropy)
     : Basics(basics),
       state_(state),
       lost_(lost),
       acks_(acks),
-      move_(basics, replication, anti_entropy),
+      move_(basics, replication, history, anti_entropy),
       has_agreed_list_(state->agreed_list == cluster_.list_hash()),
       has_peer_strokes_(state->acknowledged_under == cluster_.list_hash()) {}
 

@@ -36,7 +36,7 @@ namespace inkmesh::core {
 class ListChange : Basics {
  public:
   ListChange(const Basics& basics, DurableState& state, LostNodes& lost, Replication& replication,
-             const PendingAcks& acks, AntiEntropy& anti_entropy);
+             HistoryHandoff& history, const PendingAcks& acks, AntiEntropy& anti_entropy);
 
   /// The next task of the caller.
   enum class Step {

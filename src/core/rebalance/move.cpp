@@ -21,7 +21,8 @@ void Move::begin() {
 }
 
 void Move::advance() {
-  offering_.advance(logs_, replication_, kMovedAtOnce, [this](std::uint64_t hash) { return takers(hash); });
+  offering_.advance(logs_, replication_, &history_, kMovedAtOnce,
+                    [this](std::uint64_t hash, bool has_history) { return takers(hash, has_history); });
   if (turn_.ms() < offered_ms_ + kOfferAgainMs) return;
   offered_ms_ = turn_.ms();
   offering_.offer_again(replication_);
@@ -35,14 +36,16 @@ std::vector<NodeIx> Move::waits_for() const {
   return peers;
 }
 
-std::vector<NodeIx> Move::takers(std::uint64_t hash) const {
+std::vector<NodeIx> Move::takers(std::uint64_t hash, bool has_history) const {
   const Layout& next = *cluster_.next();
   std::vector<NodeIx> homes = next.homes(hash);
   // Without homes, a node that leaves may have the only copy.
   if (homes.empty() && !next.has(cluster_.self())) homes.push_back(next.order(hash).front());
   const std::vector<NodeIx> before = cluster_.homes(hash);
-  const bool is_home = contains(before, cluster_.self());
-  const auto needs_none = [&](NodeIx home) { return home == cluster_.self() || (is_home && contains(before, home)); };
+  const bool is_compared = contains(before, cluster_.self()) && (!has_history || contains(homes, cluster_.self()));
+  const auto needs_none = [&](NodeIx home) {
+    return home == cluster_.self() || (is_compared && contains(before, home));
+  };
   homes.erase(std::remove_if(homes.begin(), homes.end(), needs_none), homes.end());
   return homes;
 }

@@ -3,6 +3,8 @@
 // (ChannelLog::all_homes()).
 //
 // Where both nodes are homes already, one comparison of anti-entropy takes the place of the offers. So channels that keep their homes stay cold.
+//
+// A channel's history follows its log. Histories are not compared, so a home that steps down gives its history to the homes that stay, too.
 #pragma once
 
 #include <vector>
@@ -17,8 +19,8 @@ namespace inkmesh::core {
 /// All functions but end() and is_running(): while ClusterMap::moving_to() is not null.
 class Move : Basics {
  public:
-  Move(const Basics& basics, Replication& replication, AntiEntropy& anti_entropy)
-      : Basics(basics), replication_(replication), anti_entropy_(anti_entropy) {}
+  Move(const Basics& basics, Replication& replication, HistoryHandoff& history, AntiEntropy& anti_entropy)
+      : Basics(basics), replication_(replication), history_(history), anti_entropy_(anti_entropy) {}
 
   /// Call it again when a home has restarted, because that home may have a new disk.
   void begin();
@@ -44,9 +46,10 @@ class Move : Basics {
   std::vector<NodeIx> waits_for() const;
 
  private:
-  std::vector<NodeIx> takers(std::uint64_t hash) const;
+  std::vector<NodeIx> takers(std::uint64_t hash, bool has_history) const;
 
   Replication& replication_;
+  HistoryHandoff& history_;
   AntiEntropy& anti_entropy_;
   Offering offering_;
   MonotonicMs offered_ms_ = 0;  ///< all of them again

@@ -54,10 +54,11 @@ void InFlight::tick() {
 }
 
 void InFlight::end_turn() {
-  behind_ = std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), [this](NodeIx node) {
+  moving_bytes_ = 0;
+  for (const NodeIx node : cluster_.contacts()) {
     const Peer& peer = peers_[node];
-    return peer.bytes > bytes_max_ / 8 && turn_.ms() < peer.confirmed_ms + kConfirmingMs;
-  });
+    if (turn_.ms() < peer.confirmed_ms + kConfirmingMs) moving_bytes_ = std::max(moving_bytes_, peer.bytes);
+  }
 }
 
 }  // namespace inkmesh::core

@@ -43,10 +43,13 @@ class InFlight {
   bool awaits(const PeerProgress& progress) const {
     return bytes_of(progress) != 0;
   }
-  /// More is on its way to a peer than it stores in some milliseconds. False for a peer that has stopped to confirm any: others
-  /// stand in for it.
+  /// The most that is on its way to one peer, as of the last turn. A peer that has stopped confirming does not count: others stand in for it.
+  std::uint64_t moving_bytes() const {
+    return moving_bytes_;
+  }
+  /// That is more than a peer stores in some milliseconds.
   bool behind() const {
-    return behind_;
+    return moving_bytes_ > bytes_max_ / 8;
   }
 
  private:
@@ -65,7 +68,7 @@ class InFlight {
   const ClusterMap& cluster_;
   const std::uint64_t bytes_max_;
   ByPeer<Peer> peers_;
-  bool behind_ = false;
+  std::uint64_t moving_bytes_ = 0;
 };
 
 }  // namespace inkmesh::core

@@ -6,23 +6,45 @@
 #include "base/sorted.h"
 
 namespace inkmesh::core {
+namespace {
 
-void Offering::advance(ChannelLogs& logs, Replication& replication, std::size_t offers_max, const Takers& takers) {
+bool may_have_history_in(const ChannelLog& log) {
+  return may_have_history(log.name, log.last_removal_ts() != 0);
+}
+
+}  // namespace
+
+void Offering::advance(ChannelLogs& logs, Replication& replication, HistoryHandoff* history, std::size_t offers_max,
+                       const Takers& takers) {
   if (is_done()) return;
-  const auto is_confirmed = [&replication](const Offered& offered) {
-    return std::all_of(offered.strokes.begin(), offered.strokes.end(),
-                       [&](const Replication::Due& due) { return replication.confirmed(offered.peer, due); });
+  for (Offered& offered : std::exchange(offers_, {})) {
+    if (!continue_offer(offered, replication, history)) offers_.push_back(std::move(offered));
+  }
+  const auto is_wanted = [&takers](std::uint64_t hash, const ListedChannel& channel) {
+    return !takers(hash, may_have_history(channel.name, channel.has_removals)).empty();
   };
-  const auto is_wanted = [&takers](std::uint64_t hash, const ListedChannel&) { return !takers(hash).empty(); };
-  offers_.erase(std::remove_if(offers_.begin(), offers_.end(), is_confirmed), offers_.end());
   for (const ChannelRef& log : pass_.advance(logs, offers_max - std::min(offers_max, offers_.size()), is_wanted)) {
-    for (const NodeIx peer : takers(log->hash))
+    for (const NodeIx peer : takers(log->hash, may_have_history_in(*log)))
       offer(replication, peer, *log);
   }
 }
 
+bool Offering::continue_offer(Offered& offered, const Replication& replication, HistoryHandoff* history) {
+  if (offered.history != nullptr) return offered.history->is_done();
+  const auto is_confirmed = [&](const Replication::Due& due) { return replication.confirmed(offered.peer, due); };
+  if (!std::all_of(offered.strokes.begin(), offered.strokes.end(), is_confirmed)) return false;
+  ChannelLog& log = *offered.strokes.front().log;
+  if (history == nullptr || log.deleted() || !may_have_history_in(log)) return true;
+  Cursor confirmed;
+  for (const Replication::Due& due : offered.strokes)
+    confirmed.set(due.origin_log->origin(), due.seq);
+  offered.history = history->begin(offered.peer, log, std::move(confirmed));
+  return false;
+}
+
 void Offering::offer(Replication& replication, NodeIx peer, ChannelLog& log) {
   if (!log.held()) return;
+  replication.offer_confirmed(peer, log);
   replication.offer_all(peer, log);
   Offered& offered = offers_.emplace_back(Offered{peer, {}});
   for (const auto& [origin, origin_log] : log.origins) {
@@ -31,8 +53,9 @@ void Offering::offer(Replication& replication, NodeIx peer, ChannelLog& log) {
 }
 
 void Offering::offer_again(Replication& replication) const {
-  for (const Offered& offered : offers_)
-    replication.offer_all(offered.peer, *offered.strokes.front().log);
+  for (const Offered& offered : offers_) {
+    if (offered.history == nullptr) replication.offer_all(offered.peer, *offered.strokes.front().log);
+  }
 }
 
 unsigned Offering::percent() const {

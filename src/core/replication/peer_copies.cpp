@@ -33,6 +33,13 @@ bool PeerCopies::has(NodeIx peer, const ChannelLog& log, const Cursor& upto) con
          });
 }
 
+std::size_t PeerCopies::disks_with(const OriginLog& origin_log, Seq seq) const {
+  std::size_t disks = origin_log.committed() >= seq ? 1 : 0;
+  for (const PeerProgress& progress : origin_log.peers)
+    disks += progress.match >= seq && valid(progress) ? 1U : 0U;
+  return disks;
+}
+
 std::uint64_t PeerCopies::missing_at(NodeIx peer, const ChannelLog& log) const {
   std::uint64_t missing = 0;
   for (const auto& [origin, origin_log] : log.origins) {

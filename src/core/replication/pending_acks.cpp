@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/invariant.h"
 #include "core/cluster/timing.h"
 
 namespace inkmesh::core {
@@ -74,6 +75,8 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
     const unsigned have = enough ? enough_copies(origin_log, ack.seq) : 0;
     enough = have != 0;
     if (!enough) return false;
+    require(copies_.disks_with(origin_log, ack.seq) >= cluster_.layout().list()->ack,
+            "an acknowledged stroke is committed on a quorum of nodes");
     has_acknowledged_ = true;
     const auto& [conn, id] = ack.asker;
     // This node acts on a deletion or a revocation when it has committed it.
@@ -94,7 +97,7 @@ void PendingAcks::refuse(ChannelLog& log, OriginLog& origin_log, Seq seq, Append
   remove(log, origin_log, [&](const PendingAck& ack) {
     if (ack.seq != seq) return false;
     turn_.emit(SendError{ack.asker.conn, ack.asker.id, full ? ErrorCode::storage_full : ErrorCode::unavailable,
-                         full ? "the node's store is full" : "the node could not store the stroke", 1000});
+                         full ? kStoreFullText : "the node could not store the stroke", 1000});
     return true;
   });
 }

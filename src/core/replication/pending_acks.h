@@ -12,6 +12,9 @@
 
 namespace inkmesh::core {
 
+/// Pages recognize it in the close frame of a Yjs connection.
+constexpr const char* kStoreFullText = "the node's store is full";
+
 class PendingAcks : Basics {
  public:
   /// `max`: of all channels.

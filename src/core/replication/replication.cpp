@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/invariant.h"
 #include "base/sorted.h"
 #include "core/cluster/timing.h"
 #include "inkmesh/core_status.h"
@@ -196,6 +197,22 @@ void Replication::offer_all(NodeIx peer, ChannelLog& log) {
   for (auto& [origin, origin_log] : log.origins)
     track(peer, log, origin_log);
   hurry_offer(peer, log);
+}
+
+void Replication::offer_confirmed(NodeIx peer, const ChannelLog& log) {
+  const auto is_idle = [](const OriginLog& origin_log) { return origin_log.is_idle(); };
+  if (!membership_.up(peer) || !std::all_of(log.active().begin(), log.active().end(), is_idle)) return;
+  Offer offer{log.name, {}, 0};
+  for (const auto& [origin, origin_log] : log.origins) {
+    if (origin_log.committed() == 0 || origin_log.running_hash() == kUnknownHash) continue;
+    if (!copies_.has_all(peer, origin_log)) continue;
+    offer.heads.set(origin, origin_log.committed());
+    offer.hash ^= origin_log.head_hash();
+  }
+  if (offer.heads.empty()) return;
+  HeadsList heads(links_, peer);
+  heads.add(std::move(offer));
+  peers_[peer].offer_bytes += heads.finish();
 }
 
 void Replication::hurry_offer(NodeIx peer, ChannelLog& log) {
@@ -436,6 +453,9 @@ void Replication::send_head_updates() {
 }
 
 void Replication::forget(ChannelLog& log) {
+  require(!log.has_pending_acks(), "a node stops counting copies only when no publish waits for them");
+  for (const NodeIx home : log.homes)
+    require(copies_.missing_at(home, log) == 0, "a node drops its copy only when each home has confirmed all of it");
   for (auto& [origin, origin_log] : log.origins) {
     for (const PeerProgress& progress : origin_log.peers)
       in_flight_.forget(progress);
@@ -448,6 +468,18 @@ void Replication::forget(NodeIx peer) {
   peers_[peer].after_restart = {};
   while (ChannelLog* const log = peers_[peer].offers.take_due(UINT64_MAX))
     erase_offer(*log, *find_offer(*log, peer));
+}
+
+void Replication::check_invariants(const ChannelLog& log) const {
+  for (const auto& [origin, origin_log] : log.origins) {
+    for (const PeerProgress& progress : origin_log.peers) {
+      if (progress.due == 0 || !copies_.valid(progress) || !cluster_.is_contact(progress.peer)) continue;
+      require(progress.match < progress.due && progress.due <= origin_log.committed(),
+              "a peer is asked to confirm only committed strokes that it has not confirmed yet");
+      const OpenOffer* const offer = find_offer(log, progress.peer);
+      require(offer != nullptr && offer->next_ms != 0, "strokes are offered to a peer until it has confirmed them");
+    }
+  }
 }
 
 void Replication::report(NodeIx peer, PeerStatus& status) const {

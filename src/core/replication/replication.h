@@ -92,6 +92,9 @@ class Replication : Basics {
     progress_.clear();
   }
 
+  /// Offers what the peer has confirmed of a quiet channel once more. A confirmation has no hash, so only an offer reveals a fork.
+  void offer_confirmed(NodeIx peer, const ChannelLog& log);
+
   /// Strokes that a home has to confirm.
   struct Due {
     ChannelRef log;
@@ -104,6 +107,9 @@ class Replication : Basics {
   void forget(ChannelLog& log);
   /// The node is no contact any more.
   void forget(NodeIx peer);
+
+  /// Walks all peers of all origins: see Core::check_invariants().
+  void check_invariants(const ChannelLog& log) const;
 
   /// Sets what this part knows of the peer.
   void report(NodeIx peer, PeerStatus& status) const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/replication/forwarding.h"
+#include "core/replication/history_handoff.h"
 #include "core/replication/in_flight.h"
 #include "core/replication/peer_copies.h"
 #include "core/replication/peer_sender.h"
@@ -13,7 +14,8 @@
 namespace inkmesh::core {
 
 struct ReplicationParts {
-  ReplicationParts(const CoreLimits& limits, const Basics& basics);
+  ReplicationParts(const CoreLimits& limits, const Basics& basics, const WitnessedTime& witnessed,
+                   std::uint64_t first_request);
 
   void tick();
   /// At the end of a turn, before the frames for peers are sent.
@@ -28,6 +30,7 @@ struct ReplicationParts {
   PeerSender peer_sender;
   Forwarding forwarding;
   PendingAcks acks;
+  HistoryHandoff history_handoff;
 };
 
 }  // namespace inkmesh::core

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <sstream>
 
+#include "base/invariant.h"
 #include "core/cluster/timing.h"
 #include "core/log/due_channels.h"
+#include "model/keep_rules.h"
 #include "model/mix.h"
 #include "model/removal_marks.h"
 
@@ -34,6 +36,8 @@ constexpr std::size_t kLookedAtForRoom = 1000;
 /// A look is never planned later. The wall clock that a plan follows may have been wrong.
 constexpr MonotonicMs kPlanAheadMaxMs = MonotonicMs{100} * 86'400'000;
 constexpr MonotonicMs kNoteFirstPassMs = 10 * kMinuteMs;
+/// In place of kCompactSoonMs, for a drawing that nears its size limit.
+constexpr MonotonicMs kMakeRoomMs = 1000;
 constexpr std::uint64_t kDayMinutes = 1440;
 
 std::uint64_t strokes_named(const ChannelLog& log, const RangeSet& removes) {
@@ -121,7 +125,7 @@ bool Compaction::needs_looks(const Channel& channel, bool has_removals) const {
 void Compaction::on_woken(ChannelLog& log, bool is_changed) {
   if (is_changed) plan_first_looks(log, mix(log.hash) % (after_ms_ + 1));
   review(log);
-  if (log.last_removal_ts() == 0 || drawing_of(log.name) != log.name) return;
+  if (log.last_removal_ts() == 0 || is_document(log.name)) return;
   // A channel is evicted as unchanged only after its compaction. A new index calls it unchanged, too, unless a person has removed
   // strokes permanently.
   const bool is_in_first_pass = note_ms_ != UINT64_MAX;
@@ -161,8 +165,12 @@ void Compaction::on_searched(ChannelLog& log, const ReadDone& done) {
 }
 
 void Compaction::plan_soon(ChannelLog& log) {
-  plan(log, turn_.scaled(kCompactSoonMs));
-  plan_history(log, turn_.scaled(kCompactSoonMs));
+  plan(log, soon_ms(log));
+  plan_history(log, soon_ms(log));
+}
+
+MonotonicMs Compaction::soon_ms(const ChannelLog& log) const {
+  return turn_.scaled(size_limits_.is_tight(log) ? kMakeRoomMs : kCompactSoonMs);
 }
 
 void Compaction::plan_first_looks(ChannelLog& log, MonotonicMs delay_ms) {
@@ -202,9 +210,7 @@ bool Compaction::has_room() const {
 }
 
 const KeepRule* Compaction::rule_for(std::string_view drawing) const {
-  const auto rule =
-      std::find_if(keep_.begin(), keep_.end(), [&](const KeepRule& each) { return matches(each.channels, drawing); });
-  return rule == keep_.end() || drawing == kDeletionsChannel ? nullptr : &*rule;
+  return keep_rule_for(keep_, drawing);
 }
 
 const KeepRule* Compaction::rule_of(const Channel& channel) const {
@@ -271,7 +277,7 @@ void Compaction::on_committed(const ChannelLogs::Batch& strokes, const std::vect
       // Nodes merge the strokes of a document, and nobody looks for the old ones.
       const bool soon =
           many || !log.withheld.duplicates.empty() || log.withheld.has_no_history || is_document(log.name);
-      plan(log, soon ? turn_.scaled(kCompactSoonMs) : after_ms_);
+      plan(log, soon ? soon_ms(log) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);
       if (removes_for_good(*stroke.removes, kExpunged)) expunged_.emplace_back(&log);
     } else if (log.withheld.has(stroke)) {
@@ -312,6 +318,18 @@ bool Compaction::has_quorum(const ChannelLog& log, const Cursor& upto) const {
   return log.homes.empty() || quorum.is_reached();
 }
 
+void Compaction::require_copies(const ChannelLog& log, const Cursor& upto) const {
+  if (log.homes.empty()) return;
+  const bool is_only_home = log.self_home && log.homes.size() == 1;
+  for (const auto& [origin, origin_log] : log.origins) {
+    const Seq seq = upto.at(origin);
+    if (seq == 0) continue;
+    const std::size_t disks = copies_.disks_with(origin_log, seq);
+    require(disks >= 2 || is_only_home, "removals are compacted only when another node has them");
+    require(disks >= cluster_.layout().list()->ack, "removals are compacted only when a quorum of nodes has them");
+  }
+}
+
 void Compaction::begin(ChannelLog& log) {
   Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), 0}).first->second;
   if (idle_days(log.name) != 0) job.partner = &logs_.wake(partner_of(log.name), Urgency::background);
@@ -350,6 +368,7 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
   job.is_at_store = true;
   log.removed_recently = log.upkeep.added_recently = 0;
   Compact compact{0, log.name, job.upto};
+  require_copies(log, compact.upto);
   if (const KeepRule* const rule = rule_of(log.name)) {
     compact.keep_strokes = rule->strokes;
     if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
@@ -370,9 +389,31 @@ bool Compaction::leads(const ChannelLog& log) const {
 // ---- the history ----------------------------------------------------------------------------------------------------
 
 std::uint64_t Compaction::history_days(const Channel& channel) const {
-  if (drawing_of(channel) != channel || channel == kDeletionsChannel) return 0;
+  return history_minutes(keep_, channel) / kDayMinutes;
+}
+
+std::optional<std::uint64_t> Compaction::removed_at(const AgedStroke& aged) const {
+  const Channel& channel = aged.stroke->channel;
+  const std::uint64_t lasts = history_minutes(keep_, channel);
   const KeepRule* const rule = rule_of(channel);
-  return rule == nullptr ? kHistoryDays : rule->history_days;
+  const bool is_outdated = rule != nullptr && rule->days != 0 && aged.stroke->ts < witnessed_.older_than(rule->days);
+  if (lasts == 0 || aged.age_minutes > lasts || is_outdated) return std::nullopt;
+  // Only a store that an earlier release has created can be too young for that age.
+  return witnessed_.minutes() - std::min(aged.age_minutes, witnessed_.minutes() - 1);
+}
+
+void Compaction::on_added(ChannelLog& log, std::uint64_t oldest_removed) {
+  log.upkeep.history_from = std::min(log.upkeep.history_from, oldest_removed);
+  plan_arrived(log, oldest_removed);
+}
+
+void Compaction::plan_arrived(ChannelLog& log, std::uint64_t removed_at) {
+  const std::uint64_t now = witnessed_.minutes();
+  std::uint64_t left = std::max(now, removed_at + history_minutes(keep_, log.name)) - now;
+  // Some of them may soon be older than the channel's KeepRule allows.
+  if (const KeepRule* const rule = rule_of(log.name); rule != nullptr && rule->days != 0)
+    left = std::min(left, kDayMinutes);
+  plan_history(log, (left + 1) * kMinuteMs);
 }
 
 bool Compaction::has_no_history(const Channel& channel) const {
@@ -405,6 +446,7 @@ void Compaction::forget_next() {
 
 void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
   if (log.deleted()) return;
+  count_freed(log, event);
   if (!event.done) return plan_history(log, turn_.scaled(kCompactAgainMs));
   log.upkeep.history_from = event.oldest_removed;
   if (event.oldest_removed == 0) return;
@@ -420,18 +462,22 @@ void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
 
 // ---- the store's answers --------------------------------------------------------------------------------------------
 
+void Compaction::count_freed(ChannelLog& log, const Compacted& event) {
+  log.free_bytes(event.freed_bytes);
+  size_limits_.review(log);
+}
+
 void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
   jobs_.erase(&log);
   removed_ += event.removed;
   if (log.deleted()) return;
-  if (event.removed != 0 && history_days(log.name) != 0) {
-    // Some of them may soon be older than the channel's KeepRule allows.
-    const KeepRule* const rule = rule_of(log.name);
-    const std::uint64_t days = rule != nullptr && rule->days != 0 ? 1 : history_days(log.name);
-    plan_history(log, (days * kDayMinutes + 1) * kMinuteMs);
-  }
+  count_freed(log, event);
+  if (event.removed != 0 && history_days(log.name) != 0) plan_arrived(log, witnessed_.minutes());
   if (!event.done) plan(log, turn_.scaled(kCompactAgainMs));
   plan_expiry(log, event.oldest_ts);
+  require(
+      event.expired.empty() || (!keep_.empty() && drawing_of(log.name) == log.name && log.name != kDeletionsChannel),
+      "strokes expire only in drawings, and only by a keep rule");
   RangeSet removes = event.duplicates;
   // While most nodes are away, or this node's clock is wrong, nothing is too old.
   const bool may_expire = membership_.missing() * 2 < cluster_.size() && !clocks_.is_wrong();

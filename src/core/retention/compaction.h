@@ -41,11 +41,12 @@ class Compaction : Basics {
  public:
   /// `after_ms`: how long after a removal a channel is due. Sooner if much was removed. `keep`: must outlive it.
   Compaction(const Basics& basics, const PeerCopies& copies, const WitnessedTime& witnessed, Publisher& publisher,
-             const std::vector<KeepRule>& keep, MonotonicMs after_ms)
+             SizeLimits& size_limits, const std::vector<KeepRule>& keep, MonotonicMs after_ms)
       : Basics(basics),
         copies_(copies),
         witnessed_(witnessed),
         publisher_(publisher),
+        size_limits_(size_limits),
         keep_(keep),
         after_ms_(after_ms) {}
 
@@ -69,6 +70,10 @@ class Compaction : Basics {
   void drop_history(bool drop) {
     drop_history_ = drop;
   }
+  /// Compact::removed_at for a stroke from another store's history. Nothing: it is too old for this node's history.
+  std::optional<std::uint64_t> removed_at(const AgedStroke& aged) const;
+  /// The channel's history has got strokes from another store. `oldest_removed`: see AddedToHistory.
+  void on_added(ChannelLog& log, std::uint64_t oldest_removed);
   /// The channels that nobody has used for so long that their drawings are to be deleted. Each is named once.
   std::vector<ChannelRef> take_idle() {
     return std::exchange(idle_, {});
@@ -102,6 +107,8 @@ class Compaction : Basics {
   void on_searched(ChannelLog& log, const ReadDone& done);
   /// Strokes were removed permanently: they leave the log and the history soon.
   void plan_soon(ChannelLog& log);
+  MonotonicMs soon_ms(const ChannelLog& log) const;
+  void count_freed(ChannelLog& log, const Compacted& event);
   /// A KeepRule says `history_days: 0`.
   bool has_no_history(const Channel& channel) const;
   void continue_first_pass();
@@ -129,6 +136,8 @@ class Compaction : Basics {
   void check_idle(ChannelLog& log);
   /// Plans when the store looks for strokes that have been in the channel's history for too long.
   void plan_history(ChannelLog& log, MonotonicMs delay_ms);
+  /// The same for strokes that have just arrived there.
+  void plan_arrived(ChannelLog& log, std::uint64_t removed_at);
   /// For how many days removed strokes of the channel can be read.
   std::uint64_t history_days(const Channel& channel) const;
   /// Has the store delete what has been in the history for too long, of the next channel.
@@ -136,12 +145,15 @@ class Compaction : Basics {
   void on_forgotten(ChannelLog& log, const Compacted& event);
   bool has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) const;
   bool has_quorum(const ChannelLog& log, const Cursor& upto) const;
+  /// States what both of these ensure. `upto`: what the store is about to compact.
+  void require_copies(const ChannelLog& log, const Cursor& upto) const;
   std::vector<NodeIx> other_homes(const ChannelLog& log) const;
   bool leads(const ChannelLog& log) const;
 
   const PeerCopies& copies_;
   const WitnessedTime& witnessed_;
   Publisher& publisher_;
+  SizeLimits& size_limits_;
   const std::vector<KeepRule>& keep_;
   const MonotonicMs after_ms_;
   ChannelPass first_pass_;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/invariant.h"
 #include "base/sorted.h"
 #include "core/cluster/timing.h"
 #include "model/revocation_stroke.h"
@@ -34,6 +35,7 @@ void Deletions::request(const DeleteChannel& request) {
   } else if (std::optional<Refusal> refused = refusal()) {
     turn_.emit(error_for(asker, std::move(*refused)));
   } else {
+    if (!request.caller.empty()) turn_.log(Severity::info, request.caller + " deletes " + request.channel);
     const StrokePtr stroke = append(DeletedChannels::deletion_of(request.channel));
     acks_.add(log, stroke->origin, {stroke->seq, asker, 0, false, deletes});
   }
@@ -168,6 +170,8 @@ void Deletions::flush() {
 void Deletions::erase() {
   for (auto& [log, erasure] : erasures_) {
     if (erasure.asked || turn_.ms() < erasure.next_ms || !erasure.after || !logs_.answered(*erasure.after)) continue;
+    require(log->deleted() && log->appended().empty(),
+            "only a deleted channel is erased, and it has taken no stroke since");
     erasure.asked = true;
     turn_.emit(Erase{log->name});
   }

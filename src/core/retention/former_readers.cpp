@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <string>
 #include <utility>
 
 #include "base/sorted.h"
@@ -27,12 +26,6 @@ void FormerReaders::on_committed(const ChannelLogs::Batch& strokes) {
     // The strokes of a round must not cause the next one, or the copy would follow a busy drawing forever.
     if (!catch_up_.up_to_date(log) && rounds_.count(appended.log) == 0) wanted_.insert(log.hash);
   }
-}
-
-void FormerReaders::on_expunged(const ChannelLog& log) {
-  // Free pages of the store may still have the strokes. For a notice, the store sees to that by itself.
-  if (log.given()) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
-  if (log.held()) wanted_.insert(log.hash);
 }
 
 void FormerReaders::tick() {
@@ -98,9 +91,9 @@ void FormerReaders::begin_rounds() {
       pass_.add({hash, hash});
   }
   if (!pass_.running()) return;
-  // Homes get every stroke anyway, and files and documents have no permanent removals.
+  // Homes get every stroke anyway, and documents have no permanent removals.
   const auto is_extra = [this](std::uint64_t hash, const ListedChannel& channel) {
-    return drawing_of(channel.name) == channel.name && !contains(cluster_.homes(hash), cluster_.self());
+    return !is_document(channel.name) && !contains(cluster_.homes(hash), cluster_.self());
   };
   const std::size_t room = kNoticeRoundsMax - std::min(kNoticeRoundsMax, rounds_.size());
   for (const ChannelRef& log : pass_.advance(logs_, room, is_extra)) {

@@ -33,8 +33,6 @@ class FormerReaders : Basics {
 
   /// Strokes can arrive after their notice, from a node that does not have the removal yet.
   void on_committed(const ChannelLogs::Batch& strokes);
-  /// A node of release 0.4.0 has sent the message Expunged in place of a notice.
-  void on_expunged(const ChannelLog& log);
   void tick();
 
   /// The notices among PeerCopies::missing_at() of kDeletionsChannel.

@@ -1,7 +1,6 @@
 #include "core/retention/removal_notices.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "model/removal_notice.h"
@@ -11,9 +10,6 @@ namespace {
 
 constexpr MonotonicMs kNoticeEveryMs = 5000;
 constexpr std::size_t kDrawingsPerNotice = 1000;
-/// For all peers together.
-constexpr std::size_t kUntoldMax = 100'000;
-constexpr std::size_t kToldPerTick = 50;
 
 }  // namespace
 
@@ -24,13 +20,7 @@ bool RemovalNotices::is_responsible(const ChannelLog& log) const {
 }
 
 void RemovalNotices::add(ChannelLog& log) {
-  if (log.deleted() || !is_responsible(log)) return;
-  unwritten_.emplace(&log);
-  for (const NodeIx peer : cluster_.peers()) {
-    if (log.is_home(peer) || reads_notices(peer)) continue;
-    std::set<Channel>& untold = untold_[peer];
-    if (untold.size() < kUntoldMax / cluster_.size()) untold.insert(log.name);
-  }
+  if (!log.deleted() && is_responsible(log)) unwritten_.emplace(&log);
 }
 
 void RemovalNotices::on_committed(const ChannelLogs::Batch& strokes) {
@@ -42,7 +32,6 @@ void RemovalNotices::on_committed(const ChannelLogs::Batch& strokes) {
 }
 
 void RemovalNotices::tick() {
-  tell_older_peers();
   if (turn_.ms() < write_ms_) return;
   // The store has refused the last notice, or is very slow.
   unwritten_.insert(in_notice_.begin(), in_notice_.end());
@@ -61,22 +50,6 @@ void RemovalNotices::write() {
   notice.data = notice_data(hashes);
   notice_ = publisher_.append_uncounted(logs_.at(kDeletionsChannel), std::move(notice));
   write_ms_ = turn_.ms() + turn_.scaled(kNoticeEveryMs);
-}
-
-/// Notices came with the same release as merges.
-bool RemovalNotices::reads_notices(NodeIx peer) const {
-  return membership_.up(peer) && membership_.understands(peer, Capability::merges);
-}
-
-void RemovalNotices::tell_older_peers() {
-  for (auto entry = untold_.begin(); entry != untold_.end();) {
-    auto& [peer, untold] = *entry;
-    if (!cluster_.is_contact(peer) || reads_notices(peer)) untold.clear();
-    const bool can_catch_up = membership_.fully_connected(peer) && !membership_.process(peer).full;
-    for (std::size_t left = kToldPerTick; can_catch_up && left > 0 && !untold.empty(); --left)
-      links_.send(peer, Expunged{std::move(untold.extract(untold.begin()).value())});
-    entry = untold.empty() ? untold_.erase(entry) : std::next(entry);
-  }
 }
 
 }  // namespace inkmesh::core

@@ -11,7 +11,6 @@
 // it got.
 #pragma once
 
-#include <map>
 #include <set>
 #include <vector>
 
@@ -32,16 +31,12 @@ class RemovalNotices : Basics {
  private:
   bool is_responsible(const ChannelLog& log) const;
   void write();
-  bool reads_notices(NodeIx peer) const;
-  void tell_older_peers();
 
   Publisher& publisher_;
   std::set<ChannelRef> unwritten_;
   StrokePtr notice_;                   ///< on its way to the store,
   std::vector<ChannelRef> in_notice_;  ///< and its drawings
   MonotonicMs write_ms_ = 0;           ///< the earliest time of the next notice
-  /// Release 0.4.0 ignores notices, so its nodes get the message Expunged, once. One that misses it reads the notice after its upgrade.
-  std::map<NodeIx, std::set<Channel>> untold_;
 };
 
 }  // namespace inkmesh::core

@@ -5,6 +5,7 @@
 #include "core/retention/compaction.h"
 #include "core/retention/deletions.h"
 #include "core/retention/former_readers.h"
+#include "core/retention/history_intake.h"
 #include "core/retention/lost_revocations.h"
 #include "core/retention/removal_notices.h"
 
@@ -22,6 +23,7 @@ struct RetentionParts {
   void forget(ChannelLog& log);
 
   Compaction compaction;
+  HistoryIntake history_intake;
   RemovalNotices notices;
   FormerReaders former_readers;
   Deletions deletions;

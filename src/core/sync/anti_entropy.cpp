@@ -95,7 +95,7 @@ void AntiEntropy::continue_comparison(NodeIx node) {
       }
     }
   }
-  peer.offering.advance(logs_, replication_, kComparedOffersMax, [this, node](std::uint64_t hash) {
+  peer.offering.advance(logs_, replication_, nullptr, kComparedOffersMax, [this, node](std::uint64_t hash, bool) {
     return cluster_.is_shared(node, hash) ? std::vector{node} : std::vector<NodeIx>();
   });
   if (peer.running && !peer.sent_ms && !peer.reply.ours.is_open() && !peer.offering.running()) send_ranges(node);

@@ -39,7 +39,7 @@ Sender sender_of(const Event& event) {
               kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased,
                        StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected,
                        PeerDialled, OtherVersion, StrangerRefused, KeyRefused, LimitsChanged, Tick, Drain, ListChanged,
-                       IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, MergeLogs>,
+                       IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, MergeLogs, StoreBacklog>,
               "list a new event in one of these branches: it waits for its channel, behind its client's "
               "events, or never");
           return {};
@@ -49,7 +49,8 @@ Sender sender_of(const Event& event) {
 }
 
 std::uint64_t delayed_bytes(const Event& event) {
-  if (const auto* const publish = std::get_if<Publish>(&event)) return kDelayedBytes + publish->data.size();
+  if (const auto* const publish = std::get_if<Publish>(&event))
+    return kDelayedBytes + publish->data.size() + (publish->removes == nullptr ? 0 : publish->removes->memory_bytes());
   const auto* const sent = std::get_if<SignalSent>(&event);
   return kDelayedBytes + (sent == nullptr ? 0 : sent->signal.data.size());
 }
@@ -75,14 +76,18 @@ DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   if (arrived != nullptr) fetch_own(*log);
   // A channel without committed strokes has no ops in the store.
   const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
-  if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return {false, log};
+  const bool is_next = !awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event);
+  if (is_next && (arrived == nullptr || !removals_.is_needed(*log, *arrived))) return {false, log};
 
-  client_bytes_ += delayed_bytes(event);
-  OfClient& delayed = clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op});
+  const std::uint64_t bytes = delayed_bytes(event);
+  client_bytes_ += bytes;
+  OfClient& delayed = clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op, bytes});
   if (log != nullptr) delayed.log = log;
   auto* const publish = std::get_if<Publish>(&delayed.event);
   if (publish == nullptr) return {true};
   publishes_.emplace(OpOfPublish(publish->channel, publish->client, publish->op), publish);
+  // Now, and not when its turn comes, or a queue of removals would wait for strokes that are drawn meanwhile.
+  if (log->is_known()) removals_.passes(*log, *publish);
   if (!awaits_op) return {true};
   // The entry stays in its place until the answer: it blocks its client's queue.
   store_.send(FindOp{0, publish->channel, publish->client, publish->op},
@@ -104,6 +109,8 @@ bool DelayedEvents::is_ready(const ChannelLog* log, const Event& event) const {
 }
 
 void DelayedEvents::resume() {
+  // Otherwise one client's removals would keep the node from reading the requests of all others.
+  removals_.expire(behind());
   for (auto client = clients_.begin(); client != clients_.end();)
     client = resume(client);
 }
@@ -114,12 +121,14 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client)
     OfClient& next = events.front();
     ChannelLog* const log = next.log ? static_cast<ChannelLog*>(*next.log) : nullptr;
     if (!is_ready(log, next.event) || next.awaits_op) return std::next(client);
-    if (const auto* const publish = std::get_if<Publish>(&next.event)) {
+    if (auto* const publish = std::get_if<Publish>(&next.event)) {
+      if (!removals_.passes(*log, *publish)) return std::next(client);
+      removals_.forget(*publish);
       // Equal keys are in the order of their arrival, which is mostly that of their end.
       const auto [first, end] = publishes_.equal_range(OpOfPublish(publish->channel, publish->client, publish->op));
       publishes_.erase(std::find_if(first, end, [publish](const auto& entry) { return entry.second == publish; }));
     }
-    client_bytes_ -= delayed_bytes(next.event);
+    client_bytes_ -= next.bytes;
     router_.take(next.event, log);
   }
   return clients_.erase(client);
@@ -130,6 +139,10 @@ void DelayedEvents::on_op_found(OfClient& delayed, const OpFound& found) {
   auto& publish = std::get<Publish>(delayed.event);
   if (found.known) publish.known = found.known;
   resume(clients_.find(publish.conn));
+}
+
+void DelayedEvents::on_lacks(NodeIx peer, const LacksStroke& lacks) {
+  if (const auto conn = removals_.on_answer(peer, lacks)) resume(clients_.find(*conn));
 }
 
 void DelayedEvents::on_committed(const ChannelLogs::Batch& strokes) {
@@ -166,8 +179,11 @@ void DelayedEvents::delay(NodeIx peer, const ChannelLog& log, LinkMessage messag
 }
 
 void DelayedEvents::resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take) {
-  const auto publish = publishes_.lower_bound(OpOfPublish(log.name, {}, 0));
-  if (publish != publishes_.end() && publish->second->channel == log.name) fetch_own(log);
+  auto publish = publishes_.lower_bound(OpOfPublish(log.name, {}, 0));
+  for (; publish != publishes_.end() && publish->second->channel == log.name; ++publish) {
+    fetch_own(log);
+    removals_.passes(log, *publish->second);
+  }
   const auto delayed = messages_.extract(log.name);
   if (delayed.empty()) return;
   for (OfPeer& next : delayed.mapped()) {

@@ -1,4 +1,5 @@
 // Events that wait for the store, so that the loop never does: their channel is not known yet, or the op of a publish is not.
+// A removal may also wait for peers (removal_checks.h).
 //
 // The events of a client keep their order: all wait behind the first one that has to. The messages of a peer keep their order within
 // each channel.
@@ -17,6 +18,7 @@
 
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
+#include "core/sync/removal_checks.h"
 #include "inkmesh/event.h"
 
 namespace inkmesh::core {
@@ -25,7 +27,7 @@ class DelayedEvents : Basics {
  public:
   /// `peer_bytes_max`: of messages of peers. Further ones are dropped: peers offer, ask and pull again.
   DelayedEvents(const Basics& basics, CatchUp& catch_up, std::uint64_t peer_bytes_max)
-      : Basics(basics), catch_up_(catch_up), peer_bytes_max_(peer_bytes_max) {}
+      : Basics(basics), catch_up_(catch_up), removals_(basics, catch_up), peer_bytes_max_(peer_bytes_max) {}
 
   // ---- clients ------------------------------------------------------------------------------------------------------
 
@@ -40,6 +42,8 @@ class DelayedEvents : Basics {
   void resume();
   /// A publish that waits may have the op of one of these.
   void on_committed(const ChannelLogs::Batch& strokes);
+  /// A removal may wait for this answer.
+  void on_lacks(NodeIx peer, const LacksStroke& lacks);
   bool clients_wait() const {
     return !clients_.empty();
   }
@@ -60,6 +64,7 @@ class DelayedEvents : Basics {
     Event event;
     std::optional<ChannelRef> log;
     bool awaits_op = false;
+    std::uint64_t bytes = 0;
   };
   using Clients = std::map<ConnId, std::deque<OfClient>>;
   /// Refers to the names in a publish that waits.
@@ -77,6 +82,7 @@ class DelayedEvents : Basics {
   void on_op_found(OfClient& delayed, const OpFound& found);
 
   CatchUp& catch_up_;
+  RemovalChecks removals_;
   const std::uint64_t peer_bytes_max_;
   Clients clients_;
   std::uint64_t client_bytes_ = 0;

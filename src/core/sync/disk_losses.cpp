@@ -1,37 +1,29 @@
 #include "core/sync/disk_losses.h"
 
 #include <algorithm>
-#include <sstream>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/text.h"
+#include "model/disk_loss_entry.h"
 
 namespace inkmesh::core {
 namespace {
 
-/// `since_us is_resolved node...`
-constexpr const char* kDiskLossEntry = "disk loss";
 /// The Cause. The ResyncReason cannot replace it, because `copied` may hide a loss.
 constexpr const char* kCauseEntry = "resync cause";
 static_assert(DiskLoss::kNodesMax * (kNodeIdBytesMax + 1) + 32 <= kMetaBytesMax);
 
 constexpr TimeUs kDiskLossReportedUs = TimeUs{30} * 86'400 * 1'000'000;
 
-std::string encode_loss(const DiskLoss& loss) {
-  std::string text = std::to_string(loss.since_us) + (loss.is_resolved ? " 1" : " 0");
-  for (const NodeId& node : loss.nodes)
-    text += ' ' + node;
-  return text;
-}
-
-DiskLoss decode_loss(const std::string& text) {
-  DiskLoss loss;
-  std::istringstream words(text);
-  if (!(words >> loss.since_us >> loss.is_resolved) || loss.since_us > kNumberMax) return {};
-  for (NodeId node; loss.nodes.size() < DiskLoss::kNodesMax && words >> node && valid_node_id(node);)
-    loss.nodes.push_back(node);
-  return loss;
+/// The ids of both, as far as they fit into a record.
+std::vector<NodeId> nodes_of_both(const std::vector<NodeId>& a, const std::vector<NodeId>& b) {
+  std::set<NodeId> both(a.begin(), a.end());
+  both.insert(b.begin(), b.end());
+  std::vector<NodeId> nodes(both.begin(), both.end());
+  nodes.resize(std::min(nodes.size(), DiskLoss::kNodesMax));
+  return nodes;
 }
 
 bool supersedes(const DiskLoss& a, const DiskLoss& b) {
@@ -87,9 +79,7 @@ void DiskLosses::set_cause(Cause cause) {
   if (std::exchange(cause_, cause) != cause) tell_all();
 }
 
-/// Release 0.4.0 does not say why it resyncs.
 bool DiskLosses::is_lost(NodeIx peer) const {
-  if (!membership_.understands(peer, Capability::merges)) return membership_.may_lack_strokes(peer);
   return !lost_processes_[peer].empty() && membership_.is_peer(peer, lost_processes_[peer]);
 }
 
@@ -114,18 +104,22 @@ void DiskLosses::tick() {
 }
 
 void DiskLosses::judge() {
-  std::vector<NodeId> lost = lost_quorum();
+  const std::vector<NodeId> lost = lost_quorum();
   if (lost.empty()) return;
   // An empty store does not know the last record, which a wrong clock may have dated ahead.
   const bool is_overruled = record_.is_resolved && record_.since_us != last_unresolved_us_;
   if (!is_overruled && std::includes(recorded_.begin(), recorded_.end(), lost.begin(), lost.end())) return;
   recorded_ = lost;
-  lost.resize(std::min(lost.size(), DiskLoss::kNodesMax));
-  set_record({std::min(std::max(turn_.now().wall_us, record_.since_us + 1), kNumberMax), false, std::move(lost)});
-  tell_all();
+  record_loss(std::max(turn_.now().wall_us, record_.since_us + 1), lost);
 }
 
 // ---- the record -----------------------------------------------------------------------------------------------------
+
+/// The strokes of an unresolved loss are still missing, so its nodes stay in the record.
+void DiskLosses::record_loss(TimeUs since_us, const std::vector<NodeId>& lost) {
+  set_record({std::min(since_us, kNumberMax), false, nodes_of_both(lost, report().value_or(DiskLoss()).nodes)});
+  tell_all();
+}
 
 void DiskLosses::set_record(DiskLoss loss) {
   record_ = std::move(loss);
@@ -165,7 +159,12 @@ void DiskLosses::tell_all() {
 
 void DiskLosses::on_report(NodeIx peer, const LossReport& report) {
   lost_processes_[peer] = report.is_lost ? membership_.process(peer).epoch : Epoch();
-  if (supersedes(report.last, record_)) set_record(report.last);
+  const DiskLoss& later = report.last;
+  if (!supersedes(later, record_)) return;
+  // The nodes that have made it may have forgotten an earlier loss with their disks.
+  const bool lacks_nodes = !later.is_resolved && this->report() && later.since_us < kNumberMax &&
+                           nodes_of_both(later.nodes, record_.nodes) != later.nodes;
+  lacks_nodes ? record_loss(later.since_us + 1, later.nodes) : set_record(later);
 }
 
 }  // namespace inkmesh::core

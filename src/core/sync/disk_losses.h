@@ -8,8 +8,8 @@
 // An example, with `ack: 2`. ws1 starts with an empty disk while ws3 is down, so its resync waits. Then ws2 loses its disk. When ws3 returns,
 // both learn from it that they have run before. Each tells the other, and records the loss. Had ws1 resynced in between, nobody would.
 //
-// There is one record for the cluster: the later one wins, and a resolved one stays resolved. It has a meta entry of its own, because
-// release 0.4.0 cannot read a NodeState with more fields.
+// There is one record for the cluster: the later one wins, and a resolved one stays resolved. A record also names the nodes of earlier losses
+// that nobody has resolved. It has a meta entry of its own, because earlier releases cannot read a NodeState with more fields.
 #pragma once
 
 #include <map>
@@ -55,6 +55,7 @@ class DiskLosses : Basics {
   std::vector<NodeId> lost_quorum() const;
   void judge();
   void set_cause(Cause cause);
+  void record_loss(TimeUs since_us, const std::vector<NodeId>& lost);
   void set_record(DiskLoss loss);
   void tell_all();
 

@@ -1,8 +1,6 @@
-// Detects that a peer's data contradicts this node's. A fork is reported to the operator. Evidence that this node's store has lost data
-// starts a resync.
+// Detects that a peer knows of data that this node's store has lost, and starts a resync.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "core/cluster/durable_state.h"
@@ -19,17 +17,10 @@ class Divergence : Basics {
              DiskLosses& disk_losses)
       : Basics(basics), state_(state), witnesses_(witnesses), anti_entropy_(anti_entropy), disk_losses_(disk_losses) {}
 
-  /// Checks the last stroke of a peer's run. False: another process has numbered it under this one's origin, so the run must be dropped.
-  bool admits(NodeIx peer, const ChannelLog& log, const Stroke& last);
-  /// Equal heads must have equal running hashes.
-  void compare(NodeIx peer, const ChannelLog& log, const Offer& offer);
+  /// `last`: the last stroke of a peer's run, before that is accepted.
+  void on_run(NodeIx peer, const ChannelLog& log, const Stroke& last);
   /// The peer has seen this node's store at that position, which must be in its past.
   void on_witnessed(NodeIx peer, const StorePosition& position);
-
-  /// Since the start.
-  std::uint64_t forks() const {
-    return forks_;
-  }
 
  private:
   void on_loss(ResyncReason reason, const std::string& evidence);
@@ -38,7 +29,6 @@ class Divergence : Basics {
   Witnesses& witnesses_;
   AntiEntropy& anti_entropy_;
   DiskLosses& disk_losses_;
-  std::uint64_t forks_ = 0;
 };
 
 }  // namespace inkmesh::core

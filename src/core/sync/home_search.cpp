@@ -19,8 +19,8 @@ void HomeSearch::start(const std::map<std::string, std::string>& meta) {
 void HomeSearch::on_list(bool has_moved) {
   set_mark({});
   for (const NodeIx peer : cluster_.peers()) {
-    peers_[peer].offering = {};
-    if (!has_moved) begin(peer);
+    // The move leaves out the histories of channels that keep their homes, which an unfinished search still owes.
+    if (!has_moved || !peers_[peer].offering.is_done()) begin(peer);
   }
 }
 
@@ -31,17 +31,23 @@ void HomeSearch::on_query(NodeIx peer, bool needs_resync) {
 
 void HomeSearch::begin(NodeIx peer) {
   peers_[peer].offering = {};
-  if (cluster_.layout().has(peer) && cluster_.has_extra_copies()) peers_[peer].offering.add({});
+  if (cluster_.layout().has(peer) && cluster_.replicas() != 0) peers_[peer].offering.add({});
 }
 
 void HomeSearch::advance() {
   bool is_done = !cluster_.has_left();
   for (const NodeIx peer : cluster_.peers()) {
-    peers_[peer].offering.advance(logs_, replication_, kSearchOffersMax, [this, peer](std::uint64_t hash) {
-      const std::vector<NodeIx> homes = cluster_.homes(hash);
-      return contains(homes, peer) && !contains(homes, cluster_.self()) ? std::vector{peer} : std::vector<NodeIx>();
-    });
-    is_done = is_done && peers_[peer].offering.is_done();
+    Offering& offering = peers_[peer].offering;
+    // The offers of shared channels end with the peer's process.
+    const std::uint32_t session = membership_.session(peer);
+    if (std::exchange(peers_[peer].session, session) != session) offering.offer_again(replication_);
+    offering.advance(logs_, replication_, &history_, kSearchOffersMax,
+                     [this, peer](std::uint64_t hash, bool has_history) {
+                       const std::vector<NodeIx> homes = cluster_.homes(hash);
+                       const bool is_needed = has_history || !contains(homes, cluster_.self());
+                       return is_needed && contains(homes, peer) ? std::vector{peer} : std::vector<NodeIx>();
+                     });
+    is_done = is_done && offering.is_done();
   }
   if (is_done && mark_.empty()) set_mark(std::to_string(cluster_.list_hash()));
 }

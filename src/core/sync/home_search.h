@@ -4,6 +4,7 @@
 // store is searched only
 //   - for a peer whose store may have lost strokes,
 //   - for all peers, if a node list comes in force without a move, or if the index is new.
+// Anti-entropy does not compare histories, so the search also hands these off, including those of shared channels.
 // The meta entry kSearchedMark has the hash of the list for which the second kind has ended.
 #pragma once
 
@@ -19,8 +20,8 @@ namespace inkmesh::core {
 
 class HomeSearch : Basics {
  public:
-  HomeSearch(const Basics& basics, Replication& replication, const DueChannels& due)
-      : Basics(basics), replication_(replication), due_(due) {}
+  HomeSearch(const Basics& basics, Replication& replication, HistoryHandoff& history, const DueChannels& due)
+      : Basics(basics), replication_(replication), history_(history), due_(due) {}
 
   /// In the first turn. `meta`: see CoreSettings.
   void start(const std::map<std::string, std::string>& meta);
@@ -44,13 +45,15 @@ class HomeSearch : Basics {
  private:
   struct Peer {
     Offering offering;
-    Epoch refilled;  ///< the peer's process for whose resync a search has begun
+    Epoch refilled;             ///< the peer's process for whose resync a search has begun
+    std::uint32_t session = 0;  ///< with the peer, in which the open offers were made
   };
 
   void begin(NodeIx peer);
   void set_mark(std::string mark);
 
   Replication& replication_;
+  HistoryHandoff& history_;
   const DueChannels& due_;
   ByPeer<Peer> peers_;
   std::string mark_;  ///< as in the store

@@ -9,12 +9,10 @@ namespace inkmesh::core {
 namespace {
 
 const std::string kLostEntry = "lost ";
-/// Not empty once the node has forgotten a loss.
+/// Not empty once the node has forgotten a loss: `1`, and after an eviction also `last_us strokes`.
 const std::string kForgottenEntry = "losses forgotten";
 /// For the numbers and the channel's name in a meta entry.
 constexpr std::size_t kHeadBytes = 64 + kFileChannelBytesMax;
-
-constexpr TimeUs kReportedUs = TimeUs{30} * 86'400 * 1'000'000;
 
 std::string places_text(const RangeSet& seqs) {
   std::string text;
@@ -46,21 +44,34 @@ std::uint64_t numbers_in(const RangeSet& seqs) {
   return count;
 }
 
+/// True if the removal names all other strokes of the channel.
+bool clears(const ChannelLog& log, const Stroke& removal) {
+  return std::all_of(log.origins.begin(), log.origins.end(), [&removal](const auto& entry) {
+    const auto& [origin, origin_log] = entry;
+    const Seq last = origin == removal.origin ? first_seq(removal) - 1 : origin_log.committed();
+    const RangeSet::Ranges& named = removal.removes->of(origin);
+    return last == 0 || (!named.empty() && named.front().first == 1 && named.front().last >= last);
+  });
+}
+
 }  // namespace
 
-/// An entry is `since_us strokes channel`, and for each origin its name and the numbers or ranges, all separated by spaces.
-/// Release 0.4.0 skips the ranges.
+/// An entry is `since_us strokes channel @last_us`, and for each origin its name and the numbers or ranges, all separated by spaces.
+/// Release 0.5.0 skips `@last_us`, and writes none.
 LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
   for (const auto& [name, note] : notes) {
-    if (name == kForgottenEntry) has_forgotten_ = !note.empty();
+    if (name == kForgottenEntry) std::istringstream(note) >> has_forgotten_ >> evicted_last_us_ >> evicted_strokes_;
     if (name.rfind(kLostEntry, 0) != 0) continue;
     std::istringstream words(name.substr(kLostEntry.size()) + ' ' + note);
     Entry entry;
     Channel channel;
     if (!(words >> entry.slot >> entry.since_us >> entry.strokes >> channel) || !valid_channel(channel)) continue;
+    entry.last_us = entry.since_us;
     Origin origin;
     for (std::string word; words >> word;) {
-      if (valid_origin(word)) {
+      if (word.front() == '@') {
+        std::istringstream(word.substr(1)) >> entry.last_us;
+      } else if (valid_origin(word)) {
         origin = word;
       } else if (const auto range = range_in(word); range && !origin.empty()) {
         entry.seqs.add(origin, *range);
@@ -74,12 +85,7 @@ LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& n
 LostStrokes::Entry& LostStrokes::entry_of(const Channel& channel) {
   const auto found = entries_.find(channel);
   if (found != entries_.end()) return found->second;
-  if (entries_.size() >= kChannelsMax) {
-    note_forgotten();
-    entries_.erase(std::min_element(entries_.begin(), entries_.end(), [](const auto& a, const auto& b) {
-      return a.second.since_us < b.second.since_us;
-    }));
-  }
+  if (entries_.size() >= kChannelsMax) evict_oldest();
   std::set<std::size_t> taken;
   for (const auto& [name, entry] : entries_)
     taken.insert(entry.slot);
@@ -90,10 +96,28 @@ LostStrokes::Entry& LostStrokes::entry_of(const Channel& channel) {
   return entry;
 }
 
+/// The caller's new entry takes its slot.
+void LostStrokes::evict_oldest() {
+  const auto oldest = std::min_element(entries_.begin(), entries_.end(), [](const auto& a, const auto& b) {
+    return a.second.last_us < b.second.last_us;
+  });
+  evicted_strokes_ = unlisted() + (is_old(oldest->second.last_us) ? 0 : oldest->second.strokes);
+  evicted_last_us_ = std::max(evicted_last_us_, oldest->second.last_us);
+  has_forgotten_ = true;
+  turn_.emit(
+      MetaEntry{kForgottenEntry, "1 " + std::to_string(evicted_last_us_) + ' ' + std::to_string(evicted_strokes_)});
+  entries_.erase(oldest);
+}
+
+std::uint64_t LostStrokes::unlisted() const {
+  return is_old(evicted_last_us_) ? 0 : evicted_strokes_;
+}
+
 void LostStrokes::add(const Channel& channel, const Origin& origin, Seq seq) {
   if (has(channel, origin, seq)) return;
   Entry& entry = entry_of(channel);
-  if (is_old(entry)) entry.since_us = turn_.now().wall_us;
+  if (is_old(entry.last_us)) entry.since_us = turn_.now().wall_us;
+  entry.last_us = turn_.now().wall_us;
   ++entry.strokes;
   entry.seqs.add(origin, {seq, seq});
   store(channel, entry);
@@ -112,25 +136,26 @@ void LostStrokes::remove(const Channel& channel, const Origin& origin, Seq seq) 
   store(channel, found->second);
 }
 
-/// Once all places that fitted into the entry are removed, the drawing was probably cleared: the other strokes are removed, too.
-void LostStrokes::remove(const Channel& channel, const RangeSet& removed) {
-  const auto found = entries_.find(channel);
+/// Strokes whose places did not fit into the entry are known to be removed only if the whole drawing is.
+void LostStrokes::remove(const ChannelLog& log, const Stroke& removal) {
+  const auto found = entries_.find(log.name);
   if (found == entries_.end()) return;
   Entry& entry = found->second;
   const std::uint64_t before = numbers_in(entry.seqs);
-  entry.seqs = entry.seqs.without(removed);
+  if (entry.strokes > before && clears(log, removal)) {
+    note_forgotten();
+    return erase(found);
+  }
+  entry.seqs = entry.seqs.without(*removal.removes);
   const std::uint64_t erased = before - numbers_in(entry.seqs);
   if (erased == 0) return;
   entry.strokes -= erased;
-  if (entry.seqs.empty()) {
-    if (entry.strokes != 0) note_forgotten();
-    return erase(found);
-  }
-  store(channel, entry);
+  if (entry.strokes == 0) return erase(found);
+  store(log.name, entry);
 }
 
-bool LostStrokes::is_old(const Entry& entry) const {
-  return turn_.now().wall_us >= entry.since_us + kReportedUs;
+bool LostStrokes::is_old(TimeUs loss_us) const {
+  return turn_.now().wall_us >= loss_us + kLostShownUs;
 }
 
 void LostStrokes::forget(const Channel& channel) {
@@ -149,9 +174,9 @@ void LostStrokes::store(const Channel& channel, Entry& entry) {
     fewer.back().second.pop_back();
     entry.seqs = RangeSet(std::move(fewer));
   }
-  turn_.emit(MetaEntry{
-      kLostEntry + std::to_string(entry.slot),
-      std::to_string(entry.since_us) + ' ' + std::to_string(entry.strokes) + ' ' + channel + places_text(entry.seqs)});
+  turn_.emit(MetaEntry{kLostEntry + std::to_string(entry.slot),
+                       std::to_string(entry.since_us) + ' ' + std::to_string(entry.strokes) + ' ' + channel + " @" +
+                           std::to_string(entry.last_us) + places_text(entry.seqs)});
 }
 
 void LostStrokes::erase(Entries::iterator entry) {
@@ -192,12 +217,13 @@ std::vector<inkmesh::LostStrokes> LostStrokes::report() const {
   std::vector<inkmesh::LostStrokes> report;
   std::map<std::string_view, std::size_t> index_of;
   for (const auto& [channel, entry] : entries_) {
-    if (is_old(entry)) continue;
+    if (is_old(entry.last_us)) continue;
     const auto [known, is_new] = index_of.emplace(drawing_of(channel), report.size());
     if (is_new) report.push_back({Channel(known->first), 0, entry.since_us});
     inkmesh::LostStrokes& lost = report[known->second];
     lost.strokes += entry.strokes;
     lost.since_us = std::min(lost.since_us, entry.since_us);
+    lost.last_us = std::max(lost.last_us, entry.last_us);
   }
   std::stable_sort(report.begin(), report.end(), [](const auto& a, const auto& b) { return a.since_us > b.since_us; });
   return report;

@@ -17,17 +17,15 @@ void Merges::request(MergeLogs&& event, Receipts::Refusal refusal) {
     place(merge.items.emplace_back(Item{std::move(given)}));
 }
 
-/// Only a home takes a log, because another node does not know which of its strokes were removed.
+/// Only a home takes a log, because another node does not know which of its strokes were removed. The log's writer checks it anywhere.
 void Merges::place(Item& item) {
   const Channel& channel = item.given.channel;
   const std::vector<NodeIx> homes = cluster_.homes(channel_hash(channel));
-  if (channel == kDeletionsChannel || homes.empty() || contains(homes, cluster_.self())) {
+  item.is_home = channel == kDeletionsChannel || homes.empty() || contains(homes, cluster_.self());
+  if (item.is_home || (item.given.origin == logs_.own() && item.given.strokes.empty()))
     item.log = &logs_.wake(channel, Urgency::background);
-    return;
-  }
-  const auto home = std::find_if(homes.begin(), homes.end(), [this](NodeIx node) {
-    return membership_.reachable(node) && membership_.understands(node, Capability::merges);
-  });
+  const auto home =
+      std::find_if(homes.begin(), homes.end(), [this](NodeIx node) { return membership_.reachable(node); });
   if (home != homes.end()) item.home = cluster_.id(*home);
 }
 
@@ -57,6 +55,7 @@ bool Merges::begin(Item& item) {
   item.is_forked = is_forked(given, log);
   if (item.is_forked) return true;
   OriginLog& origin_log = log.of(given.origin);
+  if (!item.is_home) return true;
   if (given.last() <= origin_log.committed()) {
     take_back_lost(given);
     if (!acks_.has_quorum(origin_log, given.last())) replication_.offer_now(log, origin_log);
@@ -89,7 +88,7 @@ void Merges::take_back_lost(const GivenLog& given) {
 
 /// Strokes are answered with their commit, so that the sender never has more than a page waiting for the store.
 bool Merges::has_ended(const Item& item) const {
-  if (!item.log || (*item.log)->deleted() || item.is_forked) return true;
+  if (!item.is_home || (*item.log)->deleted() || item.is_forked) return true;
   const OriginLog& origin_log = *(*item.log)->find(item.given.origin);
   const Seq last = item.given.last();
   if (origin_log.committed() < last) return origin_log.appended() < last;
@@ -114,7 +113,8 @@ void Merges::answer(Ticket ticket, Receipts receipts) {
 
 LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {
   using State = LogReceipt::State;
-  if (!item.log) return {item.home.empty() ? State::waiting : State::elsewhere, 0, item.home};
+  const State at_other_home = item.home.empty() ? State::waiting : State::elsewhere;
+  if (!item.log) return {at_other_home, 0, item.home};
   const ChannelLog& log = **item.log;
   const GivenLog& given = item.given;
   if (!has_begun) return {State::waiting};
@@ -122,11 +122,25 @@ LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {
   // The head may have reached `after` since the item began.
   if (item.is_forked || is_forked(given, log)) return {State::forked};
   const OriginLog& origin_log = *log.find(given.origin);
+  const bool lacks_strokes = origin_log.appended() < given.last();
+  if (!item.is_home || (lacks_strokes && origin_log.is_own())) return {at_other_home, origin_log.appended(), item.home};
   LogReceipt receipt{State::waiting, origin_log.committed(), {}, lost_.of(given.channel, given.origin)};
-  if (origin_log.appended() < given.last() && given.origin != logs_.own()) receipt.state = State::lacking;
+  if (lacks_strokes) {
+    receipt.state = State::lacking;
+    receipt.home = running_writer(given.origin);
+  }
   if (receipt.head >= given.last() && acks_.has_quorum(origin_log, given.last()))
     receipt.state = lost_.has_unlisted(given.channel) ? State::lacking : State::stored;
   return receipt;
+}
+
+/// The origin's node, unless that process has ended or has left the cluster. Only its successor proves the end: a node that is down may
+/// just be cut off.
+NodeId Merges::running_writer(const Origin& origin) const {
+  const std::optional<NodeIx> node = cluster_.find(node_of(origin));
+  if (!node || !cluster_.is_contact(*node)) return {};
+  const Epoch& latest = membership_.process(*node).epoch;
+  return latest.empty() || latest == epoch_of(origin) ? cluster_.id(*node) : NodeId();
 }
 
 }  // namespace inkmesh::core

@@ -1,6 +1,9 @@
 // Merges the logs of a folder into the running cluster. The folder is a replica that only gives: each log has one writer, so the merge is
 // that of anti-entropy. The node appends the strokes that follow its head, and offers them to the other homes.
 //
+// A clone of a running node is a second writer. So a home names the origin's node in its receipt while that process may run, and the sender
+// asks there first. The writer calls a log forked if it goes past the numbers that the writer has used.
+//
 // Logs only grow here, so removals and deletions win from either side. The node keeps nothing between two requests, and any request may
 // be repeated. Given strokes become visible only with their commit, which tells whether they are duplicates (core/clients/orphans.h).
 #pragma once
@@ -37,8 +40,9 @@ class Merges : Basics {
  private:
   struct Item {
     GivenLog given;
-    std::optional<ChannelRef> log = {};  ///< nothing: another node is to take it
-    NodeId home = {};                    ///< that node; empty: no home is reachable
+    std::optional<ChannelRef> log = {};  ///< nothing: this node is neither a home nor asked as the log's writer
+    NodeId home = {};                    ///< another home; empty: none is reachable
+    bool is_home = false;
     bool is_forked = false;
     bool is_appended = false;  ///< the given strokes are, or were, on their way to the store
   };
@@ -58,6 +62,7 @@ class Merges : Basics {
   void finish(const Merge& merge);
   void answer(Ticket ticket, Receipts receipts);
   LogReceipt receipt_of(const Item& item, bool has_begun) const;
+  NodeId running_writer(const Origin& origin) const;
 
   Replication& replication_;
   const PendingAcks& acks_;

@@ -45,7 +45,8 @@ void PullServer::read(NodeIx node, const Key& key) {
   }
   Read read;
   read.channel = log->name;
-  if (of_history) read.removed = Read::Removed::alone;
+  // A home may have yet to compact a stroke that the peer has as a gap. An extra copy may have missed its removal long ago.
+  if (of_history) read.removed = log->self_home ? Read::Removed::in_place : Read::Removed::alone;
   read.after = pull.cursor;
   read.limit_strokes = kPullReadStrokes;
   start_read({node, key}, std::move(read));
@@ -95,7 +96,7 @@ void PullServer::answer(const Reading& reading, const ReadDone& done) {
 void PullServer::finish(NodeIx peer, const Key& key, bool more, bool complete) {
   const auto pull = peers_[peer].pulls.find(key);
   if (key.second) {
-    links_.send(peer, HistoryDone{*key.second, key.first, more, anti_entropy_.needs_resync()},
+    links_.send(peer, HistoryDone{*key.second, key.first, more, anti_entropy_.needs_resync() || !complete},
                 kFileChannelBytesMax + 32);
   } else {
     send_done(peer, pull->second.pull, pull->second.log->committed(), more, complete);

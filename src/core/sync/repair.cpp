@@ -34,7 +34,11 @@ Repairs::Repairs(const Basics& basics, const PeerCopies& copies, LostStrokes& lo
 
 void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record) {
   const Record key{channel, record.origin, record.seq};
-  if (wanted_.count(key) != 0 || wanted_.size() >= wanted_max_) return;
+  if (wanted_.count(key) != 0) return;
+  if (wanted_.size() >= wanted_max_) {
+    ++overflows_;
+    return;
+  }
   ChannelLog* const channel_log = logs_.find(channel);
   const OriginLog* const log = channel_log->find(record.origin);
   // The store may be ahead of its reports.

@@ -32,7 +32,7 @@ namespace inkmesh::core {
 
 class Repairs : Basics {
  public:
-  /// `wanted_max`: records that may be asked for at once. Others are noticed again when they are read.
+  /// `wanted_max`: records that may be asked for at once. Others are counted by overflows(), and noticed again when they are read.
   Repairs(const Basics& basics, const PeerCopies& copies, LostStrokes& lost, std::size_t wanted_max);
 
   void on_damaged(const Channel& channel, const ReadDone::Damaged& record);
@@ -56,6 +56,10 @@ class Repairs : Basics {
   /// Since the start.
   std::uint64_t repaired() const {
     return repaired_;
+  }
+  /// How often a damaged record was ignored because too many were wanted, since the start.
+  std::uint64_t overflows() const {
+    return overflows_;
   }
   std::size_t wanted() const {
     return wanted_.size();
@@ -117,6 +121,7 @@ class Repairs : Basics {
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
   ByPeer<AskingForLost> asking_for_lost_;  ///< by peer
   std::uint64_t repaired_ = 0;
+  std::uint64_t overflows_ = 0;
 };
 
 }  // namespace inkmesh::core

@@ -8,6 +8,7 @@
 #include "core/sync/delayed_events.h"
 #include "core/sync/disk_losses.h"
 #include "core/sync/divergence.h"
+#include "core/sync/forks.h"
 #include "core/sync/home_search.h"
 #include "core/sync/lost_strokes.h"
 #include "core/sync/merges.h"
@@ -35,6 +36,7 @@ struct SyncParts {
   AntiEntropy anti_entropy;
   DiskLosses disk_losses;
   Divergence divergence;
+  Forks forks;
   CatchUp catch_up;
   DelayedEvents delayed;
   PullServer pull_server;

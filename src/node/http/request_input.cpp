@@ -83,7 +83,8 @@ std::optional<std::string> origin_in(const std::string& name) {
 
 }  // namespace
 
-QueryParameters::QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind) {
+QueryParameters::QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind,
+                                 BelongsToApp belongs_to_app) {
   const bool takes_cursor = is_among(known, "cursor");
   UnknownParts unknown("parameter", known);
   while (!query.empty()) {
@@ -92,7 +93,8 @@ QueryParameters::QueryParameters(std::string_view query, const std::vector<std::
     std::string name;
     append_percent_decoded(name, parameter.name);
     const std::optional<std::string> origin = takes_cursor ? origin_in(name) : std::nullopt;
-    if (!origin && !is_among(known, name)) {
+    const bool is_of_app = belongs_to_app != nullptr && belongs_to_app(name, parameter.value.value_or(""));
+    if (!origin && (is_of_app || !is_among(known, name))) {
       const std::string value = parameter.value.value_or("%");
       unknown.add(name, !value.empty(), wire::parameter_misleads(kind, name, value));
       continue;
@@ -193,6 +195,11 @@ void check_unused_body(std::string_view body, CallKind kind) {
 
 void check_stroke_fields(std::string_view body) {
   static const std::vector<std::string> fields = {"client", "op", "data", "removes", "retry"};
+  check_fields(body, fields, CallKind::write);
+}
+
+void check_signal_fields(std::string_view body) {
+  static const std::vector<std::string> fields = {"client", "data", "key", "to"};
   check_fields(body, fields, CallKind::write);
 }
 

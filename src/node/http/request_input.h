@@ -6,27 +6,28 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "inkmesh/cursor.h"
+#include "server/http_messages.h"
 #include "wire/unsupported_parts.h"
 
 namespace inkmesh::node {
 
-/// route() answers it with 400. The message never repeats a value, which could be a secret.
-struct BadRequest : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
+using server::BadRequest;
 using wire::CallKind;
 
 class QueryParameters {
  public:
+  /// True if a parameter with a known name is the app's own, and so counts as unknown. `value` is empty if it cannot be decoded.
+  using BelongsToApp = bool (*)(std::string_view name, std::string_view value);
+
   /// Throws BadRequest for an unknown parameter that cannot be ignored, and for a known one with two different values.
-  QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind);
+  /// `belongs_to_app`: needed if an earlier release of the route ignored some of the `known` names.
+  QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind,
+                  BelongsToApp belongs_to_app = nullptr);
 
   bool has(std::string_view name) const;
   /// Empty if the parameter is missing.
@@ -70,5 +71,6 @@ void check_query(std::string_view query, CallKind kind);
 void check_unused_body(std::string_view body, CallKind kind);
 /// `body` is a valid JSON object.
 void check_stroke_fields(std::string_view body);
+void check_signal_fields(std::string_view body);
 
 }  // namespace inkmesh::node

@@ -74,7 +74,11 @@ class Writer {
         worker_.wait(lock, Worker::Clock::now() + std::chrono::milliseconds(wait_ms));
         continue;
       }
-      const std::string line = std::move(waiting_.front());
+      std::string line = std::move(waiting_.front());
+      if (dropped_ != 0) {
+        line.insert(0, count_line_({Severity::warning, "a line of the log was dropped, because its reader was too slow",
+                                    std::exchange(dropped_, 0)}));
+      }
       waiting_.pop_front();
       writing_ = true;
       lock.unlock();
@@ -86,7 +90,10 @@ class Writer {
   }
 
   void push(std::string line) REQUIRES(mutex_) {
-    if (waiting_.size() >= kWaitingLinesMax) waiting_.pop_front();
+    if (waiting_.size() >= kWaitingLinesMax) {
+      waiting_.pop_front();
+      ++dropped_;
+    }
     waiting_.push_back(std::move(line));
   }
 
@@ -113,6 +120,7 @@ class Writer {
   ConditionVariable written_;
   std::deque<std::string> waiting_ GUARDED_BY(mutex_);
   RepeatedLines repeated_ GUARDED_BY(mutex_) = RepeatedLines(kRepeatsWritten, kRepeatedTextsMax);
+  std::uint64_t dropped_ GUARDED_BY(mutex_) = 0;  ///< lines before the first waiting one
   bool writing_ GUARDED_BY(mutex_) = false;
   Worker worker_{"log", mutex_};
 };

@@ -1,10 +1,13 @@
 #include "node/status/member_problems.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "base/cluster_config.h"
 #include "base/text.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -21,8 +24,8 @@ bool is_still_removed(const CoreStatus& core, const RefusedProcess& process) {
                       [&process](const PeerStatus& peer) { return peer.id == process.node; });
 }
 
-/// Empty: the change waits for nothing that needs a decision of the operator.
-std::string stalled_change_text(const CoreStatus& core) {
+/// Nothing: the change waits for nothing that needs a decision of the operator.
+std::optional<Problem> stalled_change(const CoreStatus& core) {
   const ListChangeStatus& change = core.list_change;
   const auto is_awaited = [&change](const NodeId& node) {
     return std::count(change.waits_for.begin(), change.waits_for.end(), node) != 0;
@@ -32,23 +35,24 @@ std::string stalled_change_text(const CoreStatus& core) {
     command += ' ' + node;
   const std::string way_out = " If their disks are lost, run: " + command;
   if (!change.skipped.empty()) {
-    return "The change of the node list cannot continue, because these nodes have started without the old list, and "
-           "cannot "
-           "take strokes from the removed nodes: " +
-           joined(change.skipped) +
-           ". Put the old cluster file back on all servers, reload, and wait until there is no problem. Then change "
-           "the "
-           "file again." +
-           (change.missing.empty() ? "" : " Removed nodes that are down: " + joined(change.missing) + "." + way_out);
+    return Problem{
+        ProblemCode::list_change_skipped,
+        "The change of the node list cannot continue, because these nodes have started without the old list, and "
+        "cannot take strokes from the removed nodes: " +
+            joined(change.skipped) +
+            ". Put the old cluster file back on all servers, reload, and wait until there is no problem. Then change "
+            "the file again." +
+            (change.missing.empty() ? "" : " Removed nodes that are down: " + joined(change.missing) + "." + way_out)};
   }
-  if (std::none_of(change.missing.begin(), change.missing.end(), is_awaited)) return {};
-  return "The change of the node list waits for removed nodes that are down: " + joined(change.missing) +
-         ". They may have the only copies of strokes. They must run with the new cluster file." + way_out;
+  if (std::none_of(change.missing.begin(), change.missing.end(), is_awaited)) return std::nullopt;
+  return Problem{ProblemCode::list_change_stalled,
+                 "The change of the node list waits for removed nodes that are down: " + joined(change.missing) +
+                     ". They may have the only copies of strokes. They must run with the new cluster file." + way_out};
 }
 
-/// Empty: the list does not change.
-std::string list_change_text(const ClusterConfig& config, const CoreStatus& core) {
-  if (std::string text = stalled_change_text(core); !text.empty()) return text;
+/// Nothing: the list does not change.
+std::optional<Problem> list_change_problem(const ClusterConfig& config, const CoreStatus& core) {
+  if (auto stalled = stalled_change(core)) return stalled;
   using Stage = ListChangeStatus::Stage;
   const ListChangeStatus& change = core.list_change;
   const std::string& self = core.self;
@@ -57,71 +61,86 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
       change.leaves ? " Keep " + self + " running. If it was added to the cluster file again, reload it." : "";
   switch (change.stage) {
     case Stage::waiting:
-      return "The node list changes once " + others +
-             " can take part. Until then the old list is in force. "
-             "Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
-             "must run, and those of an older release need an upgrade. "
-             "If a node is permanently lost, remove its entry in the same file." +
-             (change.leaves ? " If the file also adds nodes, put " + self + " back, and remove it in a second change."
-                            : "");
+      return Problem{
+          ProblemCode::list_change_waiting,
+          "The node list changes once " + others +
+              " can take part. Until then the old list is in force. "
+              "Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
+              "must run, and those of an older release need an upgrade. "
+              "If a node is permanently lost, remove its entry in the same file." +
+              (change.leaves ? " If the file also adds nodes, put " + self + " back, and remove it in a second change."
+                             : "")};
     case Stage::moving:
-      return "The node list changes: " + self + " has handed off " + std::to_string(change.percent) +
-             " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
-             keep;
+      return Problem{ProblemCode::list_change_moving,
+                     "The node list changes: " + self + " has handed off " + std::to_string(change.percent) +
+                         " % of its drawings to their new homes" +
+                         (others.empty() ? "." : ", and is sending to " + others + ".") + keep};
     case Stage::moved:
-      return "The node list changes: " + self + " has handed off all drawings to their new homes" +
-             (others.empty() ? "." : ", and waits for " + others + ".") + keep;
+      return Problem{ProblemCode::list_change_moving,
+                     "The node list changes: " + self + " has handed off all drawings to their new homes" +
+                         (others.empty() ? "." : ", and waits for " + others + ".") + keep};
     case Stage::joining:
-      return self + " joins the cluster. It accepts clients once the other nodes have given it its drawings.";
+      return Problem{ProblemCode::joining,
+                     self + " joins the cluster. It accepts clients once the other nodes have given it its drawings."};
     case Stage::left:
       if (find_node(config.nodes, self) != nullptr)
-        return self + " has left the cluster, and is in the cluster file again. Restart it.";
-      return self +
-             " has handed off its drawings and left the cluster. Its server may be switched off. Run inkmesh retire "
-             "there first, which erases its store.";
+        return Problem{ProblemCode::left,
+                       self + " has left the cluster, and is in the cluster file again. Restart it."};
+      return Problem{
+          ProblemCode::left,
+          self +
+              " has handed off its drawings and left the cluster. Its server may be switched off. Run inkmesh retire "
+              "there first, which erases its store."};
     case Stage::dropped:
-      return "The other nodes continue without " + self +
-             ", which was away and has not handed off its drawings. Run inkmesh retire on its server, which gives the "
-             "cluster any strokes that it lacks.";
+      return Problem{
+          ProblemCode::dropped,
+          "The other nodes continue without " + self +
+              ", which was away and has not handed off its drawings. Run inkmesh retire on its server, which gives the "
+              "cluster any strokes that it lacks."};
     case Stage::none:
       break;
   }
-  return {};
+  return std::nullopt;
 }
 
 /// The lists differ although no listed peer has another one.
-void add_stranger(const CoreStatus& core, std::vector<std::string>& out) {
+void add_stranger(const CoreStatus& core, std::vector<Problem>& out) {
   const auto differs = [](const PeerStatus& peer) {
     return (peer.state == "up" || peer.state == "suspect") && !peer.same_list;
   };
   const bool is_changing = core.list_change.stage != ListChangeStatus::Stage::none;
   if (!core.lists_differ || is_changing || std::any_of(core.peers.begin(), core.peers.end(), differs)) return;
-  out.push_back("A node that is not in the cluster file connects to " + core.self +
-                ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
-                "status before you stop it: it may have the only copies of strokes.");
+  out.push_back(
+      {ProblemCode::unlisted_node,
+       "A node that is not in the cluster file connects to " + core.self +
+           ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
+           "status before you stop it: it may have the only copies of strokes."});
 }
 
 }  // namespace
 
-std::vector<std::string> member_problems(const ClusterConfig& config, const CoreStatus& core) {
+std::vector<Problem> member_problems(const ClusterConfig& config, const CoreStatus& core) {
   if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
-    return {
-        core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
-        joined(core.removed_by) +
-        ". Run inkmesh retire on its server, which gives the cluster any strokes that it lacks. To use the node again, "
-        "add it to the cluster file on all servers instead, and reload."};
+    return {{ProblemCode::removed,
+             core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
+                 joined(core.removed_by) +
+                 ". Run inkmesh retire on its server, which gives the cluster any strokes that it lacks. To use the "
+                 "node again, "
+                 "add it to the cluster file on all servers instead, and reload."}};
   }
-  std::vector<std::string> out;
-  if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
+  std::vector<Problem> out;
+  if (auto change = list_change_problem(config, core)) out.push_back(std::move(*change));
   if (core.list_change.has_left()) return out;
   for (const RefusedProcess& process : core.refused) {
     if (process.reason != RefusedProcess::Reason::removed) {
-      out.push_back(process.text);
+      out.push_back({ProblemCode::process_refused, process.text, process.node});
     } else if (is_still_removed(core, process) && was_given_up(core, process.node)) {
       out.push_back(
-          process.node +
-          " was given up and is running again. It accepts no clients, and may have acknowledged strokes that the "
-          "cluster lacks. To get them back, run inkmesh retire on its server.");
+          {ProblemCode::given_up_node_running,
+           process.node +
+               " was given up and is running again. It accepts no clients, and may have acknowledged strokes that the "
+               "cluster lacks. To get them back, run inkmesh retire on its server.",
+           process.node});
     }
   }
   // A store of another cluster makes the lists differ, too.
@@ -130,10 +149,11 @@ std::vector<std::string> member_problems(const ClusterConfig& config, const Core
   return out;
 }
 
-std::vector<std::string> member_notes(const Snapshot& now) {
-  std::vector<std::string> out;
+std::vector<Problem> member_notes(const Snapshot& now) {
+  std::vector<Problem> out;
   for (const RefusedProcess& process : now.core.refused) {
-    if (is_still_removed(now.core, process) && !was_given_up(now.core, process.node)) out.push_back(process.text);
+    if (is_still_removed(now.core, process) && !was_given_up(now.core, process.node))
+      out.push_back({ProblemCode::removed_node_running, process.text, process.node});
   }
   std::vector<NodeId> lost;
   unsigned percent = 0;
@@ -143,9 +163,11 @@ std::vector<std::string> member_notes(const Snapshot& now) {
     percent = std::max(percent, node.drawings_percent);
   }
   if (lost.empty()) return out;
-  out.push_back("Strokes may be missing, because these nodes were given up: " + joined(lost) + "." +
-                (percent == 0 ? "" : " About " + std::to_string(percent) + " % of the drawings had no other home.") +
-                " If a disk turns up, run inkmesh retire on its server.");
+  out.push_back(
+      {ProblemCode::nodes_given_up,
+       "Strokes may be missing, because these nodes were given up: " + joined(lost) + "." +
+           (percent == 0 ? "" : " About " + std::to_string(percent) + " % of the drawings had no other home.") +
+           " If a disk turns up, run inkmesh retire on its server."});
   return out;
 }
 

@@ -210,7 +210,7 @@ void add_store(Text& text, const store::StoreThreadStats& threads, const store::
   text.gauge("store_capacity_bytes", "Space that the store can use. At 90 % the node refuses new strokes.",
              capacity_of(usage));
   text.gauge("store_map_bytes", "storage.map_size of the cluster file.", usage.map_bytes);
-  text.gauge("store_file_bytes", "Size of the store's file. It never shrinks.", usage.file_bytes);
+  text.gauge("store_file_bytes", "Size of the store's file. Only a rewrite shrinks it.", usage.file_bytes);
 }
 
 /// What fails if nobody acts: a rule for alerts needs no more than these.
@@ -243,6 +243,8 @@ void add_warnings(Text& text, const Snapshot& now) {
   text.gauge("verify_all_bytes", "What the current scrub has to read, about.", now.verify.all_bytes);
   text.gauge("verify_damaged_records", "Damaged records that the current scrub, or else the last one, has found.",
              now.verify.damaged);
+  text.gauge("forked_channels", "Channels for which this node and another one store different data. See GET /status.",
+             now.core.forked_channels.size());
   text.gauge("damaged_channels", "Channels with damaged strokes that no peer has replaced yet; at most 24.",
              now.core.damaged_channels.size());
   text.gauge(
@@ -262,6 +264,22 @@ void add_backup(Text& text, const BackupRecord& backup) {
              backup.time_s);
   text.gauge("backup_warn_after_seconds",
              "The age at which backups count as stopped; 0: no regular backup is expected.", backup.warn_after_s);
+  if (backup.nightly_s == 0) return;
+  text.gauge("backup_nightly_time_seconds",
+             "When the last nightly backup that this node knows of ended, in seconds since 1970.", backup.nightly_s);
+  text.gauge("backup_nightly_failed", "1 if that run has failed.", !meaning_of(backup.nightly).failure.empty());
+}
+
+void add_public_address(Text& text, const std::optional<PublicAddressStatus>& address) {
+  if (!address) return;
+  text.gauge("public_address_up",
+             "1 if the URL that this node advertises answered its last request, with a certificate for its name.",
+             address->failure.empty());
+  if (address->certificate_end_s == 0) return;
+  text.gauge("public_certificate_begin_time_seconds",
+             "When the certificate at that URL becomes valid, in seconds since 1970.", address->certificate_begin_s);
+  text.gauge("public_certificate_end_time_seconds", "When the certificate at that URL expires, in seconds since 1970.",
+             address->certificate_end_s);
 }
 
 void add_webhooks(Text& text, const std::vector<WebhookStatus>& hooks) {
@@ -295,7 +313,7 @@ void add_process(Text& text, const LoopStats& loop, const ProcessUsage& process)
   text.gauge("loop_waiting_events", "Events that wait for the main loop.", loop.waiting);
   text.gauge("memory_bytes", "Memory of the process without mapped files, which limits.memory bounds.",
              loop.memory_bytes);
-  text.gauge("memory_limit_bytes", "What memory_bytes may be: limits.memory, or more if the drawings alone need it.",
+  text.gauge("memory_limit_bytes", "What memory_bytes may be: limits.memory, or the default for this machine.",
              loop.memory_max_bytes);
   text.gauge("process_resident_memory_bytes", "Memory of the process.", process.resident_bytes);
   text.counter("process_cpu_seconds_total", "CPU time of the process.", process.cpu_seconds);
@@ -319,6 +337,7 @@ std::string metrics_text(const Snapshot& now) {
   add_store(text, now.store_threads, now.store);
   add_warnings(text, now);
   add_backup(text, now.backup);
+  add_public_address(text, now.public_address);
   add_webhooks(text, now.webhooks);
   add_process(text, now.loop, now.process);
   return text.take();

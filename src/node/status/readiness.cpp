@@ -1,9 +1,9 @@
 #include "node/status/readiness.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include "base/text.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -33,33 +33,45 @@ std::string awaited_by_leaving_node(const ListChangeStatus& change) {
 }
 
 /// Empty: the reason says it, as `superseded` does.
-std::string awaited(const CoreStatus& core, std::string_view kind) {
-  if (kind == "starting" || kind == "joining") return awaited_peers(core);
-  if (kind == "leaving") return awaited_by_leaving_node(core.list_change);
-  if (kind == "removed" || kind == "other cluster" || kind == "unreachable")
-    return "its operator: inkmesh status says what to do";
-  if (kind == "keys")
-    return "its operator. If the node was removed, stop it. Otherwise put the same cluster file on all servers, and "
-           "reload";
-  if (kind == "draining") return "its last strokes to be stored";
-  if (kind == "full") return "free space on its disk, or a restart with a larger storage.map_size";
-  if (kind == "clock") return "the correction of its clock (NTP)";
-  if (kind == "certificate") return "a valid certificate in the files that tls names";
-  return {};
+std::string awaited(const CoreStatus& core, ProblemCode reason) {
+  switch (reason) {
+    case ProblemCode::starting:
+    case ProblemCode::joining:
+      return awaited_peers(core);
+    case ProblemCode::leaving:
+      return awaited_by_leaving_node(core.list_change);
+    case ProblemCode::removed:
+    case ProblemCode::other_cluster:
+    case ProblemCode::unreachable:
+      return "its operator: inkmesh status says what to do";
+    case ProblemCode::keys_refused:
+      return "its operator. If the node was removed, stop it. Otherwise put the same cluster file on all servers, and "
+             "reload";
+    case ProblemCode::draining:
+      return "its last strokes to be stored";
+    case ProblemCode::store_full:
+      return "free space on its disk, or a restart with a larger storage.map_size";
+    case ProblemCode::clock_wrong:
+      return "the correction of its clock (NTP)";
+    case ProblemCode::certificate_expired:
+    case ProblemCode::certificate_not_yet_valid:
+      return "a valid certificate in the files that tls names";
+    default:
+      return {};
+  }
 }
 
 }  // namespace
 
-std::string explained_reason(const CoreStatus& core, const std::string& reason) {
-  const std::string what = awaited(core, std::string_view(reason).substr(0, reason.find(':')));
-  return what.empty() ? reason : reason + ". It waits for " + what;
+std::string explained_reason(const CoreStatus& core, const Problem& reason) {
+  const std::string what = awaited(core, reason.code);
+  return what.empty() ? reason.text : reason.text + ". It waits for " + what;
 }
 
-std::vector<std::string> explained_reasons(const CoreStatus& core) {
-  std::vector<std::string> reasons;
-  reasons.reserve(core.not_ready_reasons.size());
-  for (const std::string& reason : core.not_ready_reasons)
-    reasons.push_back(explained_reason(core, reason));
+std::vector<Problem> explained_reasons(const CoreStatus& core) {
+  std::vector<Problem> reasons = core.not_ready_reasons;
+  for (Problem& reason : reasons)
+    reason.text = explained_reason(core, reason);
   return reasons;
 }
 

@@ -43,6 +43,14 @@ std::string digest_of_rules(const std::vector<DocumentRule>& rules) {
   return digest_of_list(entries);
 }
 
+std::string digest_of_rules(const std::vector<SizeRule>& rules) {
+  std::vector<std::string> entries;
+  entries.reserve(rules.size());
+  for (const auto& [channels, bytes] : rules)
+    entries.push_back(channels + ' ' + std::to_string(bytes));
+  return digest_of_list(entries);
+}
+
 }  // namespace
 
 std::map<std::string, std::string> request_settings(const ClusterConfig& config) {
@@ -53,6 +61,7 @@ std::map<std::string, std::string> request_settings(const ClusterConfig& config)
       {"origins", digest_of_set(config.origins)},
       {"trusted_proxies", digest_of_set(config.trusted_proxies)},
       {"documents", digest_of_rules(config.documents)},
+      {"size_limits", digest_of_rules(config.size_limits)},
       {"limits.document", std::to_string(config.limits.document_bytes)},
       {"limits.document_message", std::to_string(config.limits.document_message_bytes)},
       {"limits.documents_per_connection", std::to_string(config.limits.documents_per_connection)},
@@ -67,6 +76,13 @@ std::map<std::string, std::string> request_settings(const ClusterConfig& config)
         sign_in ? digest_of_list({sign_in->key, std::to_string(sign_in->days), sign_in->user_header}) : "none";
   }
   return settings;
+}
+
+std::map<std::string, std::string> node_key_fingerprints(const ClusterConfig& config) {
+  std::map<std::string, std::string> fingerprints;
+  for (const NodeSettings& node : config.nodes)
+    fingerprints[node.id] = digest_of_set(node.keys);
+  return fingerprints;
 }
 
 }  // namespace inkmesh::node

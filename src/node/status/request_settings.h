@@ -15,4 +15,7 @@ namespace inkmesh::node {
 /// Nodes of different releases are compared, so a key must keep its text for the same setting. Give a new form a new key.
 std::map<std::string, std::string> request_settings(const ClusterConfig& config);
 
+/// By node id, a digest of the public keys that are listed for that node, or "none".
+std::map<std::string, std::string> node_key_fingerprints(const ClusterConfig& config);
+
 }  // namespace inkmesh::node

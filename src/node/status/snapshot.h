@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
-#include "documents/document_stats.h"
 #include "inkmesh/config.h"
 #include "inkmesh/core_status.h"
 #include "mesh/mesh.h"
 #include "node/process/host_names.h"
 #include "node/process/process.h"
 #include "node/status/backup_record.h"
+#include "node/status/document_stats.h"
 #include "node/status/webhook_status.h"
 #include "server/server.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 #include "store/store_threads.h"
 
 namespace inkmesh::node {
@@ -44,6 +44,14 @@ struct ReloadState {
   std::vector<std::string> needs_restart;  ///< changed keys of the cluster file that a reload does not apply
 };
 
+/// What the node has found at the URL that it advertises to clients.
+struct PublicAddressStatus {
+  std::string failure;  ///< empty: a node has answered there
+  /// In seconds since 1970. 0: the URL has no TLS, or has not answered yet.
+  std::int64_t certificate_begin_s = 0;
+  std::int64_t certificate_end_s = 0;
+};
+
 struct Snapshot {
   CoreStatus core;
   server::ServerStats server;
@@ -58,12 +66,20 @@ struct Snapshot {
   ReloadState reload;
   std::vector<WebhookStatus> webhooks;
   BackupRecord backup;
-  LoopbackListening loopback;                    ///< as the names resolved when the node began to listen
+  std::optional<PublicAddressStatus> public_address;  ///< nothing: the node advertises no URL, or has not asked yet
+  LoopbackListening loopback;                         ///< as the names resolved when the node began to listen
+  TimeUs time_us = 0;                                 ///< of the snapshot
+  std::string rewrite_failure;                        ///< see Rewriter
+  std::string dev_controls;                           ///< see RunOptions
+  std::vector<DrawingEntry> largest;                  ///< a few drawings, while store_fills()
+
+  // Set by DiskWatch. They cover earlier processes too.
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
-  TimeUs time_us = 0;                            ///< of the snapshot
-  std::string rewrite_failure;                   ///< see Rewriter
-  std::string dev_controls;                      ///< see RunOptions
+  std::uint64_t unscrubbed_s = 0;                ///< the uptime since the last scrub ended
+  bool has_unlisted_damage =
+      false;                      ///< the store may have damaged strokes that `core` does not list, until a scrub ends
+  TimeUs history_trimmed_us = 0;  ///< when the store last dropped history for lack of space; 0: never
 };
 
 /// The counters with the names that they have in /status and /metrics.
@@ -90,19 +106,16 @@ inline std::uint64_t room_of(const store::StoreUsage& store) {
 }
 
 inline bool refuses_strokes(const Snapshot& now) {
-  return now.core.full || (capacity_of(now.store) != 0 && room_of(now.store) == 0);
+  return now.core.full || now.core.is_over_fill || (capacity_of(now.store) != 0 && room_of(now.store) == 0);
 }
 
-/// After this time, an operator has long known of lost strokes, and nothing reports them any more.
-constexpr TimeUs kLostShownUs = TimeUs{30} * 86'400 * 1'000'000;
-
 inline bool is_shown(const LostStrokes& lost, TimeUs time_us) {
-  return time_us < lost.since_us + kLostShownUs;
+  return time_us < std::max(lost.since_us, lost.last_us) + kLostShownUs;
 }
 
 /// In all channels, as far as they are shown.
 inline std::uint64_t lost_strokes(const Snapshot& now) {
-  return std::accumulate(now.core.lost_strokes.begin(), now.core.lost_strokes.end(), std::uint64_t{0},
+  return std::accumulate(now.core.lost_strokes.begin(), now.core.lost_strokes.end(), now.core.lost_unlisted,
                          [&now](std::uint64_t sum, const LostStrokes& lost) {
                            return is_shown(lost, now.time_us) ? sum + lost.strokes : sum;
                          });

@@ -9,6 +9,8 @@
 
 #include "base/cluster_config.h"
 #include "base/json_writer.h"
+#include "config/config_values.h"
+#include "inkmesh/problem_codes.h"
 #include "node/process/version.h"
 #include "node/status/problems.h"
 #include "node/status/readiness.h"
@@ -17,6 +19,23 @@
 
 namespace inkmesh::node {
 namespace {
+
+/// Two arrays with one entry for each problem: `problems` has the texts and `problem_codes` the codes, if `kind` is "problem".
+void add_coded(JsonWriter& json, const std::string& kind, const std::vector<Problem>& all) {
+  json.member(kind + "s", texts_of(all));
+  json.key(kind + "_codes").begin_array();
+  for (const Problem& one : all)
+    json.value(name_of(one.code));
+  json.end_array();
+}
+
+void add_problems(JsonWriter& json, const std::vector<Problem>& all) {
+  add_coded(json, "problem", all);
+  json.key("problem_peers").begin_array();
+  for (const Problem& one : all)
+    json.value(one.peer);
+  json.end_array();
+}
 
 void add_nodes(JsonWriter& json, const ClusterConfig& config) {
   json.key("nodes").begin_array();
@@ -27,6 +46,14 @@ void add_nodes(JsonWriter& json, const ClusterConfig& config) {
     json.end_object();
   }
   json.end_array();
+}
+
+/// Apart from `nodes`, which everybody may read.
+void add_node_addresses(JsonWriter& json, const ClusterConfig& config) {
+  json.key("node_addresses").begin_object();
+  for (const NodeSettings& node : config.nodes)
+    json.member(node.id, format_address(config::direct_client_address(node)));
+  json.end_object();
 }
 
 void add_resync(JsonWriter& json, const CoreStatus& core) {
@@ -136,6 +163,7 @@ void add_peer(JsonWriter& json, const PeerStatus& peer, const mesh::MeshStats& m
   const auto link = std::find_if(mesh.peers.begin(), mesh.peers.end(),
                                  [&](const mesh::MeshStats::Peer& each) { return each.id == peer.id; });
   if (link != mesh.peers.end()) {
+    if (link->failure != LinkFailure::none) json.member("link_failure", name_of(link->failure));
     if (link->rtt_us > 0) json.member("rtt_us", link->rtt_us);
     json.member("bytes_sent", link->bytes_sent);
     json.member("bytes_received", link->bytes_received);
@@ -175,6 +203,7 @@ void add_verify(JsonWriter& json, const Snapshot& now) {
   json.member("damaged", verify.damaged);
   json.member("repaired", now.core.repairs);
   json.member("waiting", now.core.damaged_records);
+  if (now.has_unlisted_damage) json.member("partial", true);
   json.member("lost", lost_strokes(now));
   json.member("node", now.core.self);
   json.end_object();
@@ -244,6 +273,13 @@ void add_backup(JsonWriter& json, const Snapshot& now) {
     // A date in the future would hide that backups have stopped.
     const std::uint64_t now_s = now.time_us / 1'000'000;
     json.member("age_s", std::max(now_s, time_s) - std::min(now_s, time_s));
+    if (const std::uint64_t before_s = now.backup.before_loss_s; before_s != 0 && now.core.disk_loss)
+      json.member("before_loss_age_s", now_s - std::min(now_s, before_s));
+  }
+  if (const std::uint64_t time_s = now.backup.nightly_s; time_s != 0) {
+    const std::uint64_t now_s = now.time_us / 1'000'000;
+    json.member("nightly", meaning_of(now.backup.nightly).name);
+    json.member("nightly_age_s", std::max(now_s, time_s) - std::min(now_s, time_s));
   }
   json.member("warn_after_s", now.backup.warn_after_s).end_object();
 }
@@ -256,13 +292,19 @@ void add_webhooks(JsonWriter& json, const std::vector<WebhookStatus>& hooks) {
     json.member("failing_s", hook.failing_s).member("lag_s", hook.lag_s);
     json.member("delivered", hook.delivered).member("failures", hook.failures).end_object();
   }
-  json.end_array();
+  json.end_array().key("webhook_secrets").begin_object();
+  for (const WebhookStatus& hook : hooks)
+    json.member(hook.id, hook.fingerprint);
+  json.end_object();
 }
 
 void add_request_settings(JsonWriter& json, const ClusterConfig& config) {
   json.key("request_settings").begin_object();
   for (const auto& [name, text] : request_settings(config))
     json.member(name, text);
+  json.end_object().key("node_keys").begin_object();
+  for (const auto& [id, fingerprint] : node_key_fingerprints(config))
+    json.member(id, fingerprint);
   json.end_object();
 }
 
@@ -297,10 +339,11 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("version", version());
   json.member("mesh_version", wire::kMeshVersion);
   json.member("ready", core.ready);
-  json.member("reasons", explained_reasons(core));
-  json.member("problems", problems(config, now));
-  json.member("notes", notes(config, now));
+  add_coded(json, "reason", explained_reasons(core));
+  add_problems(json, problems(config, now));
+  add_coded(json, "note", notes(config, now));
   add_nodes(json, config);
+  add_node_addresses(json, config);
   json.member("replicas", config.replicas);
   json.member("ack", config.ack);
   json.member("ack_zones", config.ack_zones);
@@ -331,6 +374,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("revocations", now.revocations);
   json.member("standins", core.standins);
   json.member("forks", core.forks);
+  json.member("forked_channels", core.forked_channels);
   json.member("damaged_records", core.damaged_records);
   json.member("repairs", core.repairs);
   json.member("repairs_in_week", now.repairs_in_week);
@@ -365,7 +409,13 @@ std::string nodes_json(const ClusterConfig& config, const CoreStatus& core) {
 std::string ready_json(const CoreStatus& core) {
   JsonWriter json;
   json.begin_object().member("ready", core.ready);
-  json.member("reasons", explained_reasons(core));
+  // Health checks may compare the whole answer of a ready node, so it gets no further field.
+  const std::vector<Problem> reasons = explained_reasons(core);
+  if (reasons.empty()) {
+    json.key("reasons").raw("[]");
+  } else {
+    add_coded(json, "reason", reasons);
+  }
   return json.end_object().take();
 }
 

@@ -9,7 +9,7 @@
 
 namespace inkmesh::node {
 
-/// Clients rely on `node`, `epoch` and `nodes`. docs/operating/monitoring.md explains the rest. `channel`: the person knows this one;
+/// Clients rely on `node`, `epoch` and `nodes`. docs/reference/status.md explains the rest. `channel`: the person knows this one;
 /// empty: none.
 std::string status_json(const ClusterConfig& config, const Snapshot& now, std::string_view channel = {});
 
@@ -19,7 +19,7 @@ std::string nodes_json(const ClusterConfig& config, const CoreStatus& core);
 /// GET /verify: the progress of the store's check, and what became of damaged strokes.
 std::string verify_json(const Snapshot& now);
 
-/// `{"ready":false,"reasons":["..."]}`
+/// `{"ready":false,"reasons":["..."],"reason_codes":["starting"]}`
 std::string ready_json(const CoreStatus& core);
 
 }  // namespace inkmesh::node

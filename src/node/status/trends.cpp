@@ -1,6 +1,8 @@
 #include "node/status/trends.h"
 
 #include <algorithm>
+#include <istream>
+#include <ostream>
 
 namespace inkmesh::node {
 namespace {
@@ -11,6 +13,8 @@ constexpr MonotonicMs kWeekMs = 7 * kDayMs;
 /// People draw less on some days of a week than on others, and a store that fills quickly does so within hours.
 constexpr MonotonicMs kFillingMs = 3 * kDayMs;
 constexpr MonotonicMs kFillingMsMin = kHourMs;
+/// The samples that are written divide their span into about this many parts.
+constexpr MonotonicMs kWrittenParts = 36;
 
 }  // namespace
 
@@ -18,6 +22,27 @@ void Trends::note(MonotonicMs now_ms, std::uint64_t room_bytes, std::uint64_t re
   while (!samples_.empty() && samples_.front().time_ms + kWeekMs < now_ms)
     samples_.pop_front();
   samples_.push_back({now_ms, room_bytes, repairs});
+}
+
+void Trends::resume(MonotonicMs now_ms, std::uint64_t room_bytes, std::uint64_t repairs) {
+  const std::uint64_t last_room = samples_.empty() ? 0 : samples_.back().room_bytes;
+  for (Sample& sample : samples_)
+    sample.room_bytes = std::max(sample.room_bytes + room_bytes, last_room) - last_room;
+  note(now_ms, room_bytes, repairs);
+}
+
+void Trends::write(std::ostream& text) const {
+  MonotonicMs next_ms = 0;
+  for (const Sample& sample : samples_) {
+    if (sample.time_ms < next_ms && &sample != &samples_.back()) continue;
+    next_ms = sample.time_ms + 1 + (samples_.back().time_ms - samples_.front().time_ms) / kWrittenParts;
+    text << ' ' << sample.time_ms << ' ' << sample.room_bytes << ' ' << sample.repairs;
+  }
+}
+
+void Trends::read(std::istream& text) {
+  for (Sample sample; text >> sample.time_ms >> sample.room_bytes >> sample.repairs;)
+    samples_.push_back(sample);
 }
 
 std::optional<std::uint64_t> Trends::full_in_s() const {

@@ -19,6 +19,7 @@ struct WebhookStatus {
   std::uint64_t lag_s = 0;      ///< since the node found changes, and has not delivered all; 0: it has
   std::uint64_t delivered = 0;  ///< calls that got a 2xx
   std::uint64_t failures = 0;
+  std::string fingerprint = {};  ///< of the secrets that sign its calls
 };
 
 }  // namespace inkmesh::node

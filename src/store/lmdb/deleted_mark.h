@@ -1,4 +1,4 @@
-// The mark that tells since when the files of a store have bytes of deleted strokes. A rewrite removes these bytes (Store::rewrite()).
+// The mark that tells since when the files of a store have bytes of deleted strokes. A rewrite removes these bytes (DiskStore::rewrite()).
 #pragma once
 
 #include "inkmesh/types.h"

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "store/common/record.h"
 #include "store/lmdb/removed_strokes.h"
@@ -50,6 +51,50 @@ WriteOutcome HistoryTable::add(const std::vector<Strokes>& groups, std::uint64_t
       batch.history().put(std::move(entries));
     }
   });
+}
+
+AddedToHistory HistoryTable::add(const AddToHistory& query) {
+  const std::map<Origin, RunEntries> logs = missing(query);
+  if (logs.empty()) return {true};
+  if (!query.may_write || tables_.removed == 0) return {};
+  const WriteOutcome outcome = write_([&](WriteBatch& batch) {
+    for (const auto& [origin, entries] : logs)
+      batch.history().put(entries);
+    if (tables_.has_index()) batch.index().move_heads(query.channel, 0, false);
+  });
+  if (outcome.result != WriteResult::ok) return {};
+  AddedToHistory added{true, UINT64_MAX};
+  for (const auto& [origin, entries] : logs) {
+    for (const RunEntry& entry : entries)
+      added.oldest_removed = std::min(added.oldest_removed, entry.removed_at);
+  }
+  return added;
+}
+
+std::map<Origin, RunEntries> HistoryTable::missing(const AddToHistory& query) {
+  std::map<Origin, std::map<Seq, RunEntry>> given;
+  for (const auto& [stroke, removed_at] : query.entries)
+    given[stroke->origin].emplace(stroke->seq, RunEntry{stroke, removed_at});
+  const auto snapshot = snapshots_.take();
+  const std::optional<RangeSet> forgotten = forgotten_in(snapshot->txn, tables_, query.channel);
+  if (!forgotten) return {};
+  std::optional<TableCursor> removed;
+  if (tables_.removed != 0) removed.emplace(snapshot->txn, tables_.removed);
+  std::map<Origin, RunEntries> logs;
+  for (const auto& [origin, entries] : given) {
+    std::string_view head;
+    if (!get(snapshot->txn, tables_.heads, Key::of_head(query.channel, origin).bytes(), head)) continue;
+    RunReader log(*snapshot->strokes, RecordKind::strokes, query.channel, origin);
+    std::optional<RunReader> history;
+    if (removed) history.emplace(*removed, RecordKind::history, query.channel, origin);
+    for (const auto& [seq, entry] : entries) {
+      if (core::is_forgotten(*forgotten, origin, seq) || (history && history->at(seq) != nullptr)) continue;
+      // A damaged record may be repaired with a gap.
+      const StrokePtr stored = log.at(seq);
+      if (stored == nullptr || core::is_gap_of(*stored, *entry.stroke)) logs[origin].push_back(entry);
+    }
+  }
+  return logs;
 }
 
 bool HistoryTable::shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer) {
@@ -102,11 +147,14 @@ bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotte
   }
   // A damaged run may hold any of the strokes that were removed permanently.
   for_good = for_good || (!damaged.empty() && core::removes_for_good(forgotten, core::kExpunged));
+  std::uint64_t freed_bytes = 0;
   const auto fill = [&](WriteBatch& batch) {
     erase_runs(batch, damaged);
     batch.erase_removed(compact.channel, gone, for_good);
+    freed_bytes = batch.sizes().freed(compact.channel);
   };
   if ((!gone.empty() || !damaged.empty()) && write_(fill).result != WriteResult::ok) return false;
+  answer.freed_bytes += freed_bytes;
   from = next;
   return true;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,12 +34,16 @@ class HistoryTable {
   /// false when the store does not take the writes.
   bool shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer);
 
-  /// See Store::add_to_history().
+  /// See TableStore::add_to_history().
   WriteOutcome add(const std::vector<Strokes>& groups, std::uint64_t removed_at);
-  /// See Store::shrink_history().
+  /// Only on the thread that compacts and erases, because it reads before it writes.
+  AddedToHistory add(const AddToHistory& query);
+  /// See TableStore::shrink_history().
   bool shrink();
 
  private:
+  /// The entries of the query that belong in the history and are not there, by origin and number.
+  std::map<Origin, RunEntries> missing(const AddToHistory& query);
   bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::size_t strokes_max, std::string& from,
                     Compacted& answer);
   /// The keys of the runs with some thousand removed strokes.

@@ -16,9 +16,7 @@ namespace {
 /// None: the channel is deleted, or this copy of it is being dropped.
 std::vector<StoredHead> kept_heads(const TablesView& view, const Channel& channel) {
   std::vector<StoredHead> heads = stored_heads(view, channel);
-  const std::string key = entry_key(channel);
-  std::string_view value;
-  const IndexEntry entry = get(view.txn, view.tables.index, key, value) ? decode_entry({key, value}) : IndexEntry();
+  const IndexEntry entry = read_entry(view.txn, view.tables, channel);
   if (heads.empty() || entry.state_hash != core::state_hash_of(heads)) throw_damaged(view.folder, "the table heads");
   if (entry.is_deleted || entry.is_leaving) heads.clear();
   return heads;
@@ -72,7 +70,77 @@ std::optional<std::uint64_t> read_changes(const TablesView& view, std::uint64_t 
   return std::nullopt;
 }
 
+/// Calls `visit(channel, entry)` for the channels with that hash, from the name `from` on, until it returns false.
+template <typename Visit>
+void for_each_with_hash(const TablesView& view, std::uint64_t hash, std::string_view from, const Visit& visit) {
+  const std::string prefix = index_key(IndexKind::channel, hash);
+  TableCursor index(view.txn, view.tables.index);
+  auto record = index.find(MDB_SET_RANGE, prefix + std::string(from));
+  while (record && starts_with(record->key, prefix) && visit(name_in_index_key(record->key), decode_entry(*record)))
+    record = index.find(MDB_NEXT);
+}
+
+/// The drawing that a key of rank_key() stands for. Without strokes of its own, it is listed as its document, or with the time of a file.
+std::optional<DrawingEntry> ranked_entry(const TablesView& view, std::string_view key) {
+  Channel first;
+  for_each_with_hash(view, hash_in_rank_key(key), {}, [&](std::string_view channel, const IndexEntry& entry) {
+    if (entry.kept_bytes() != 0 && is_rank_of(key, drawing_of(channel))) first = channel;
+    return first.empty();
+  });
+  if (first.empty()) return std::nullopt;
+  const Channel drawing(drawing_of(first));
+  if (is_file(first) && read_entry(view.txn, view.tables, document_channel(drawing)).kept_bytes() != 0)
+    first = document_channel(drawing);
+  std::optional<DrawingEntry> entry = listed_entry(view, first);
+  if (!entry) return entry;
+  if (is_file(first)) entry->channel = drawing;
+  entry->bytes = read_drawing_bytes(view.txn, view.tables, drawing);
+  return entry;
+}
+
+SizePage page_of_largest(const TablesView& view, const NamesWanted& wanted) {
+  // The order of the keys is rough, so more drawings are read than are wanted.
+  const std::size_t candidates = 8 * wanted.limit;
+  std::vector<DrawingEntry> entries;
+  const std::string first = index_key(IndexKind::rank);
+  TableCursor index(view.txn, view.tables.index);
+  auto record = index.find(MDB_SET_RANGE, first);
+  for (std::size_t left = core::kRecordsPerPageMax;
+       record && starts_with(record->key, first) && entries.size() < candidates && left > 0;
+       record = index.find(MDB_NEXT), --left) {
+    auto entry = ranked_entry(view, record->key);
+    if (entry && core::passes_filter(entry->channel, wanted.prefix)) entries.push_back(std::move(*entry));
+  }
+  core::keep_largest(entries, wanted.limit);
+  return {{std::move(entries)}};
+}
+
+SizePage page_of_files(const TablesView& view, const NamesWanted& wanted) {
+  const Channel& drawing = wanted.prefix;
+  SizePage page{{}, read_drawing_bytes(view.txn, view.tables, drawing)};
+  std::size_t records = 0;
+  Channel last;
+  const Channel from = std::max(wanted.after + '\1', file_channel(drawing, {}));
+  for_each_with_hash(view, channel_hash(drawing), from, [&](std::string_view channel, const IndexEntry& stored) {
+    if (drawing_of(channel) != drawing) return false;
+    if (page.names.entries.size() == wanted.limit || records++ == core::kRecordsPerPageMax) {
+      page.names.reached = last;
+      return false;
+    }
+    last = channel;
+    auto entry = is_file(channel) && stored.kept_bytes() != 0 ? listed_entry(view, last) : std::nullopt;
+    if (entry) page.names.entries.emplace_back(std::move(*entry)).bytes = stored.bytes;
+    return true;
+  });
+  return page;
+}
+
 }  // namespace
+
+SizePage page_of_sizes(const TablesView& view, const SizesWanted& wanted) {
+  return wanted.kind == SizesWanted::Kind::files ? page_of_files(view, wanted.names)
+                                                 : page_of_largest(view, wanted.names);
+}
 
 ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted) {
   const core::FeedNumbers numbers = read_feed_numbers(view.txn, view.tables.meta).after(known_losses(view));

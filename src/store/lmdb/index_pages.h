@@ -10,6 +10,7 @@ namespace inkmesh::store {
 
 ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted);
 CopyPage page_of_copies(const TablesView& view, const CopiesWanted& wanted);
+SizePage page_of_sizes(const TablesView& view, const SizesWanted& wanted);
 NamePage page_of_names(const TablesView& view, const NamesWanted& wanted);
 
 }  // namespace inkmesh::store

@@ -94,12 +94,14 @@ StoredChannel IndexReader::look_up(const Channel& channel) {
   StoredChannel stored{stored_heads(view_, channel)};
   std::string_view value;
   if (tables.has_index()) {
-    const IndexEntry entry = get(view_.txn, tables.index, key, value) ? decode_entry({key, value}) : IndexEntry();
+    const IndexEntry entry = read_entry(view_.txn, tables, channel);
     // Two trees say the same. So a damaged page cannot hide a head.
     if (entry.state_hash != core::state_hash_of(stored.heads)) throw_damaged(view_.folder, "the table heads");
     stored.upkeep = entry.upkeep;
     stored.is_changed = entry.is_changed;
     stored.is_leaving = entry.is_leaving;
+    stored.bytes = entry.kept_bytes();
+    stored.drawing_bytes = read_drawing_bytes(view_.txn, tables, drawing_of(channel));
   }
   stored.is_changed = add_newer(key, stored.heads) || stored.is_changed;
   const core::DeletedName name = DeletedChannels::name_of(channel);

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "model/deleted_channels.h"
-#include "store/common/store.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/index_scan.h"
+#include "store/lmdb/lmdb_store.h"
 
 namespace inkmesh::store {
 

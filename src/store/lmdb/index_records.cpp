@@ -4,8 +4,11 @@
 #include <initializer_list>
 
 #include "base/varint.h"
+#include "model/deleted_channels.h"
+#include "model/drawing_size.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
+#include "store/lmdb/size_changes.h"
 #include "store/lmdb/store_identity.h"
 
 namespace inkmesh::store {
@@ -26,6 +29,13 @@ std::string checked_key(std::string_view key) {
 void append_big_endian(std::string& out, std::uint64_t number, unsigned bytes) {
   while (bytes-- > 0)
     out.push_back(static_cast<char>(number >> (8 * bytes)));
+}
+
+std::string drawing_digest(std::string_view drawing) {
+  std::string digest;
+  for (const std::uint64_t hash : {channel_hash(drawing), data_hash(drawing)})
+    append_big_endian(digest, hash, sizeof hash);
+  return digest;
 }
 
 class BodyWriter {
@@ -130,7 +140,7 @@ std::string encode_entry(std::string_view key, const IndexEntry& entry) {
   return BodyWriter()
       .numbers(
           {entry.state_hash, flags, upkeep.expiry_ms, upkeep.history_ms, upkeep.history_from, upkeep.added_recently})
-      .numbers({entry.number})
+      .numbers({entry.number, entry.bytes})
       .value(key);
 }
 
@@ -145,7 +155,14 @@ IndexEntry decode_entry(const Record& record) {
           has(EntryFlag::leaving),
           has(EntryFlag::deleted),
           {!has(EntryFlag::no_duplicates), body.number(), body.number(), body.number(), body.number()},
-          body.number()};
+          body.number(),
+          body.at_end() ? 0 : body.number()};
+}
+
+IndexEntry read_entry(MDB_txn* txn, const Tables& tables, std::string_view channel) {
+  const std::string key = entry_key(channel);
+  std::string_view value;
+  return get(txn, tables.index, key, value) ? decode_entry({key, value}) : IndexEntry();
 }
 
 std::string encode_due(std::string_view key, bool has_history) {
@@ -155,6 +172,43 @@ std::string encode_due(std::string_view key, bool has_history) {
 DueChannel decode_due(const Record& record) {
   const bool has_history = BodyReader(record).number() != 0;
   return {number_in_index_key(record.key), Channel(name_in_index_key(record.key)), has_history};
+}
+
+// ---- the sizes of drawings -----------------------------------------------------------------------------------------
+
+std::string parts_key(std::string_view drawing) {
+  return index_key(IndexKind::parts, drawing_digest(drawing));
+}
+
+std::string rank_key(std::string_view drawing, std::uint64_t bytes) {
+  if (bytes < core::kRankedBytesMin) return {};
+  // Only the three highest bits, so that the key seldom changes.
+  unsigned dropped = 0;
+  while (bytes >> dropped >= 8)
+    ++dropped;
+  return index_key(IndexKind::rank, ~(bytes >> dropped << dropped), drawing_digest(drawing));
+}
+
+std::uint64_t hash_in_rank_key(std::string_view key) {
+  return core::DeletedChannels::hash_in(name_in_index_key(key));
+}
+
+bool is_rank_of(std::string_view key, std::string_view drawing) {
+  return name_in_index_key(key) == drawing_digest(drawing);
+}
+
+std::string encode_size(std::string_view key, std::uint64_t bytes) {
+  return BodyWriter().numbers({bytes}).value(key);
+}
+
+std::uint64_t read_parts_bytes(MDB_txn* txn, const Tables& tables, std::string_view drawing) {
+  const std::string key = parts_key(drawing);
+  std::string_view value;
+  return get(txn, tables.index, key, value) ? BodyReader({key, value}).number() : 0;
+}
+
+std::uint64_t read_drawing_bytes(MDB_txn* txn, const Tables& tables, std::string_view drawing) {
+  return read_entry(txn, tables, drawing).kept_bytes() + read_parts_bytes(txn, tables, drawing);
 }
 
 // ---- deletions, and dropped extra copies ----------------------------------------------------------------------------
@@ -329,7 +383,8 @@ RangeSum change_of_sum(std::uint64_t channel_hash, std::uint64_t state_before, s
 void write_stamp(MDB_txn* txn, MDB_dbi meta, const IndexStamp& stamp) {
   BodyWriter body;
   body.numbers({stamp.is_complete ? kIndexVersion : 0, stamp.channels, stamp.deletions, mdb_txn_id(txn)});
-  put(txn, meta, kStampKey, body.text(file_identity(txn, meta)).value(kStampKey));
+  // The last number says that the writer counts sizes.
+  put(txn, meta, kStampKey, body.text(file_identity(txn, meta)).numbers({1}).value(kStampKey));
 }
 
 IndexStamp read_stamp(MDB_txn* txn, MDB_dbi meta) {
@@ -346,7 +401,8 @@ bool is_stamp_valid(MDB_txn* txn, MDB_dbi meta, std::uint64_t last_commit) {
   if (body.number() != kIndexVersion || !has_feed_numbers(txn, meta)) return false;
   body.number();
   body.number();
-  return body.number() == last_commit && body.text() == file_identity(txn, meta);
+  if (body.number() != last_commit || body.text() != file_identity(txn, meta)) return false;
+  return !body.at_end() || !get(txn, meta, kMeasuredKey, value);
 }
 
 }  // namespace inkmesh::store

@@ -27,7 +27,9 @@ enum class IndexKind : char {
   change = 'n',
   revocation = 'r',
   sum = 's',
-  due = 't'
+  due = 't',
+  parts = 'y',
+  rank = 'z'
 };
 std::string index_key(IndexKind kind, std::string_view rest = {});
 /// `number` is big-endian in the key.
@@ -47,7 +49,12 @@ struct IndexEntry {
   bool is_deleted = false;
   Upkeep upkeep = {};
   std::uint64_t number = 0;  ///< of its last change in the feed. 0: it is not in the feed
+  std::uint64_t bytes = 0;   ///< see size_changes.h
 
+  /// Its part of the drawing's size.
+  std::uint64_t kept_bytes() const {
+    return is_deleted || is_leaving ? 0 : bytes;
+  }
   /// See ListDue. Nothing: never.
   std::optional<std::uint64_t> due_ms() const;
 };
@@ -55,8 +62,27 @@ std::string entry_key(std::string_view channel);
 std::string encode_entry(std::string_view key, const IndexEntry& entry);
 IndexEntry decode_entry(const Record& record);
 
+/// An empty entry if the channel has none.
+IndexEntry read_entry(MDB_txn* txn, const Tables& tables, std::string_view channel);
+
 std::string encode_due(std::string_view key, bool has_history);
 DueChannel decode_due(const Record& record);
+
+// ---- the sizes of drawings -----------------------------------------------------------------------------------------
+// These keys do not show the drawing's name, because release 0.5.0 would leave them behind when it deletes the drawing.
+
+/// Of the record with the size of a drawing's files and document together.
+std::string parts_key(std::string_view drawing);
+/// Of the record that ranks a drawing of that size. Larger ones come first, unless they are within a quarter of each other. Empty: it is
+/// too small to be ranked.
+std::string rank_key(std::string_view drawing, std::uint64_t bytes);
+/// The channel_hash() of that drawing.
+std::uint64_t hash_in_rank_key(std::string_view key);
+bool is_rank_of(std::string_view key, std::string_view drawing);
+std::string encode_size(std::string_view key, std::uint64_t bytes);
+std::uint64_t read_parts_bytes(MDB_txn* txn, const Tables& tables, std::string_view drawing);
+/// With its files and document.
+std::uint64_t read_drawing_bytes(MDB_txn* txn, const Tables& tables, std::string_view drawing);
 
 // ---- deletions, and dropped extra copies ----------------------------------------------------------------------------
 
@@ -154,7 +180,7 @@ struct IndexStamp {
 /// Names this transaction and this file.
 void write_stamp(MDB_txn* txn, MDB_dbi meta, const IndexStamp& stamp);
 IndexStamp read_stamp(MDB_txn* txn, MDB_dbi meta);
-/// The index is complete, and `last_commit` has written it.
+/// The index is complete, `last_commit` has written it, and no release that ignores sizes has written since they were measured.
 bool is_stamp_valid(MDB_txn* txn, MDB_dbi meta, std::uint64_t last_commit);
 
 }  // namespace inkmesh::store

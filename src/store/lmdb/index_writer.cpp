@@ -28,6 +28,11 @@ void IndexWriter::remove(MDB_dbi table, std::string_view key) {
 }
 
 void IndexWriter::finish() {
+  while (const Channel* const next = sizes_.next()) {
+    const Channel channel = *next;
+    const std::optional<IndexEntry> stored = entry(channel);
+    replace(channel, stored, stored);
+  }
   for (const auto& [key, change] : sum_changes_) {
     std::string_view value;
     RangeSum sum = get(txn_, tables_.index, key, value) ? decode_sum({key, value}) : RangeSum();
@@ -53,11 +58,14 @@ void IndexWriter::replace(const Channel& channel, const std::optional<IndexEntry
                           std::optional<IndexEntry> after) {
   const std::string key = entry_key(channel);
   const IndexEntry was = before.value_or(IndexEntry());
+  const std::uint64_t bytes = sizes_.apply(channel, was.bytes);
+  if (after) after->bytes = bytes;
   renumber(channel, was, after ? &*after : nullptr);
   after ? write(tables_.index, key, encode_entry(key, *after)) : remove(tables_.index, key);
   more_channels_ += std::uint64_t{after.has_value()} - std::uint64_t{before.has_value()};
 
   const IndexEntry is = after.value_or(IndexEntry());
+  if (was.kept_bytes() != is.kept_bytes()) resize_drawing(channel, was.kept_bytes(), is.kept_bytes());
   if (was.due_ms() != is.due_ms() || was.upkeep.history_ms != is.upkeep.history_ms) {
     if (const auto due_ms = was.due_ms()) remove(tables_.index, index_key(IndexKind::due, *due_ms, channel));
     if (const auto due_ms = is.due_ms()) {
@@ -77,6 +85,23 @@ void IndexWriter::replace(const Channel& channel, const std::optional<IndexEntry
     if (part_of_hash(hash, kFineDepth) < kept.summed.summed_parts)
       add_to_sums(kept, hash, change_of_sum(hash, was.state_hash, is.state_hash));
   }
+}
+
+/// The channel's part of the size has changed.
+void IndexWriter::resize_drawing(const Channel& channel, std::uint64_t was_bytes, std::uint64_t bytes) {
+  const std::string_view drawing = drawing_of(channel);
+  std::uint64_t others = read_parts_bytes(txn_, tables_, drawing);
+  if (drawing != channel) {
+    others -= std::min(others, was_bytes);
+    const std::string key = parts_key(drawing);
+    others + bytes == 0 ? remove(tables_.index, key) : write(tables_.index, key, encode_size(key, others + bytes));
+    others += read_entry(txn_, tables_, drawing).kept_bytes();
+  }
+  const std::string old_rank = rank_key(drawing, others + was_bytes);
+  const std::string rank = rank_key(drawing, others + bytes);
+  if (rank == old_rank) return;
+  if (!old_rank.empty()) remove(tables_.index, old_rank);
+  if (!rank.empty()) write(tables_.index, rank, encode_size(rank, 0));
 }
 
 void IndexWriter::set_heads(const Channel& channel, const std::vector<StoredHead>& heads) {
@@ -259,6 +284,7 @@ void IndexWriter::clear() {
   if (!keys_with(txn_, tables_.index, index_key(IndexKind::channel), 1).empty())
     mark_deleted(txn_, tables_.meta, wall_us());
   check(mdb_drop(txn_, tables_.index, 0), "cannot empty the index");
+  erase(txn_, tables_.meta, kMeasuredKey);
   write_stamp(txn_, tables_.meta, {});
   // Otherwise the new numbers follow the old ones, so readers get each drawing again and keep their cursors.
   if (!has_feed_numbers(txn_, tables_.meta)) write_feed_numbers(txn_, tables_.meta, {});

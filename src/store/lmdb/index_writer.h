@@ -1,4 +1,4 @@
-// The writes to the index in one transaction: keeps its entries, times, sums and stamp in step with each other.
+// The writes to the index in one transaction: keeps its entries, times, sums, sizes and stamp in step with each other.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,14 @@
 
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/index_scan.h"
+#include "store/lmdb/size_changes.h"
 
 namespace inkmesh::store {
 
 /// Only for tables with an index, which may be being made. All functions throw LmdbError.
 class IndexWriter {
  public:
-  IndexWriter(MDB_txn* txn, const Tables& tables) : txn_(txn), tables_(tables) {}
+  IndexWriter(MDB_txn* txn, const Tables& tables, SizeChanges& sizes) : txn_(txn), tables_(tables), sizes_(sizes) {}
 
   /// The channel has these heads now; none: it is erased.
   void set_heads(const Channel& channel, const std::vector<StoredHead>& heads);
@@ -65,6 +66,7 @@ class IndexWriter {
   void remove(MDB_dbi table, std::string_view key);
   std::optional<IndexEntry> entry(const Channel& channel) const;
   void replace(const Channel& channel, const std::optional<IndexEntry>& before, std::optional<IndexEntry> after);
+  void resize_drawing(const Channel& channel, std::uint64_t was_bytes, std::uint64_t bytes);
   void renumber(const Channel& channel, const IndexEntry& was, IndexEntry* is);
   std::uint64_t add_change(const ChangeRecord& change);
   std::uint64_t next_number();
@@ -76,6 +78,7 @@ class IndexWriter {
 
   MDB_txn* const txn_;
   const Tables& tables_;
+  SizeChanges& sizes_;
   std::optional<std::vector<KeptSums>> kept_;  ///< read when a channel changes
   std::map<std::string, RangeSum> sum_changes_;
   std::optional<core::FeedNumbers> numbers_;  ///< read when one is given out

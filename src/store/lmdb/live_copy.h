@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 #include "store/lmdb/expunged_finder.h"
 #include "store/lmdb/lmdb_env.h"
 

@@ -153,7 +153,7 @@ class Env {
   /// As mdb_txn_begin(). Throws LmdbError.
   MDB_txn* begin(unsigned flags) const;
 
-  /// See Store::check_files(). No write transaction may exist, and note_commit() must have followed each commit.
+  /// See DiskStore::check_files(). No write transaction may exist, and note_commit() must have followed each commit.
   void check_files();
   void note_commit();
 

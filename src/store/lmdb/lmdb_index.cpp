@@ -112,7 +112,8 @@ bool LmdbStore::build_index(const LmdbSettings& settings) {
       return false;
   }
   tables_.index_state = Tables::Index::complete;
-  return write([](WriteBatch&) {}).result == WriteResult::ok;
+  // That is all the measuring that a new or small store needs.
+  return write([](WriteBatch& batch) { batch.sizes().measure_next(); }).result == WriteResult::ok;
 }
 
 /// Returns false when the store does not take the writes.
@@ -130,7 +131,7 @@ bool LmdbStore::write_records(const IndexRecords& records,
 
 // ---- queries --------------------------------------------------------------------------------------------------------
 
-IndexAnswer LmdbStore::ask(const IndexQuery& query, const NewerStrokes& newer) {
+IndexAnswer LmdbStore::ask_with(const IndexQuery& query, const NewerStrokes& newer) {
   return std::visit(
       [&](const auto& one) -> IndexAnswer {
         using Query = std::decay_t<decltype(one)>;
@@ -140,6 +141,8 @@ IndexAnswer LmdbStore::ask(const IndexQuery& query, const NewerStrokes& newer) {
           return put_to_rest(one);
         } else if constexpr (std::is_same_v<Query, GiveAway>) {
           return give_away(one);
+        } else if constexpr (std::is_same_v<Query, AddToHistory>) {
+          return history_.add(one);
         } else {
           return read_index(newer, [&one](IndexReader& reader) { return reader.answer(one); });
         }
@@ -160,6 +163,21 @@ std::optional<CopyPage> LmdbStore::copies(const CopiesWanted& wanted) {
 std::optional<NamePage> LmdbStore::names(const NamesWanted& wanted) {
   if (!tables_.has_index()) return std::nullopt;
   return with_heads_mended([&] { return page_of_names({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
+}
+
+std::optional<std::vector<std::uint64_t>> LmdbStore::drawing_sizes(const std::vector<Channel>& channels) {
+  const auto snapshot = snapshots_.take();
+  if (!is_measured(snapshot->txn, tables_)) return std::nullopt;
+  std::vector<std::uint64_t> sizes;
+  sizes.reserve(channels.size());
+  for (const Channel& channel : channels)
+    sizes.push_back(read_drawing_bytes(snapshot->txn, tables_, drawing_of(channel)));
+  return sizes;
+}
+
+std::optional<SizePage> LmdbStore::sizes(const SizesWanted& wanted) {
+  if (!tables_.has_index()) return std::nullopt;
+  return with_heads_mended([&] { return page_of_sizes({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
 }
 
 RangesSummed LmdbStore::sum_ranges(const SumRanges& query, const NewerStrokes& newer) {
@@ -194,11 +212,17 @@ PutToRestDone LmdbStore::put_to_rest(const PutToRest& query) {
     };
     if (!item.learned.empty() && write(learn).result != WriteResult::ok) return {false};
   }
-  const auto fill = [&query](WriteBatch& batch) {
-    for (const PutToRest::Item& item : query.items)
-      batch.index().put_to_rest(item);
-  };
-  return {tables_.has_index() && write(fill).result == WriteResult::ok};
+  // In parts, because a MetaEntry waits for the transaction, and all commits wait for that.
+  constexpr std::size_t at_once = 1024;
+  bool is_done = tables_.has_index();
+  for (std::size_t first = 0; is_done && first < query.items.size(); first += at_once) {
+    const auto fill = [&query, first](WriteBatch& batch) {
+      for (std::size_t next = first; next < std::min(query.items.size(), first + at_once); ++next)
+        batch.index().put_to_rest(query.items[next]);
+    };
+    is_done = write(fill).result == WriteResult::ok;
+  }
+  return {is_done};
 }
 
 /// The record of each channel comes first. So after a crash the index says that the rest of its strokes must go, too.

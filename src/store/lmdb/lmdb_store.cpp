@@ -163,6 +163,7 @@ StoreUsage LmdbStore::usage() {
   usage.upgrade = upgrade_in(snapshot->txn, tables_.meta);
   usage.channels = channels_;
   usage.has_index = tables_.has_index();
+  usage.is_measured = is_measured(snapshot->txn, tables_);
   usage.deleted_since_us = deleted_since(snapshot->txn, tables_.meta);
   add_history(snapshot->txn, tables_, env_.page_bytes(), usage);
   return usage;
@@ -186,7 +187,9 @@ void LmdbStore::check_files() {
 }
 
 WriteOutcome LmdbStore::write(const Fill& fill) {
+  MutexLock next(next_writer_mutex_);
   const MutexLock lock(write_mutex_);
+  next.unlock();
   if (!is_usable()) return {WriteResult::fatal, fatal_error_};
   try {
     clear_dead_readers();
@@ -445,12 +448,19 @@ ReadDone LmdbStore::read_strokes(Snapshot& snapshot, const Read& read) {
   Page page(read, done);
   std::optional<RemovedStrokes> removed;
   if (read.removed != Read::Removed::none) done.forgotten = removed.emplace(snapshot.txn, tables_, read).forgotten();
-  for_each_log(snapshot, read.channel, read.only, [&](const Log& log) {
+  const auto add_log = [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
-                    ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)
+                    ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page, done.removed_at)
                     : !read_log(snapshot, read.channel, log, removed ? &*removed : nullptr, page, done);
     return !done.more;
-  });
+  };
+  if (read.upto.empty()) for_each_log(snapshot, read.channel, read.only, add_log);
+  for (auto part = read.upto.seqs().begin(); part != read.upto.seqs().end() && !done.more; ++part) {
+    for_each_log(snapshot, read.channel, part->first, [&](Log log) {
+      log.head.seq = std::min(log.head.seq, part->second);
+      return add_log(log);
+    });
+  }
   for (const ReadDone::Damaged& record : done.damaged)
     check_repaired(read.channel, record, mdb_txn_id(snapshot.txn));
   return done;
@@ -624,11 +634,14 @@ bool LmdbStore::compact_logs(const Compact& compact, const RangeSet& removed, co
 /// Whole runs are written again, and a full store has room for few of them at once. The first ones make room for more.
 bool LmdbStore::write_compacted(const std::vector<CompactedPage>& pages, const Compact& compact,
                                 const RangeSet& forgotten, Compacted& answer) {
+  std::uint64_t freed_bytes = 0;
   const WriteOutcome outcome = write([&](WriteBatch& batch) {
     for (const CompactedPage& page : pages)
       batch.replace(page.old, page.now, compact, forgotten);
+    freed_bytes = batch.sizes().freed(compact.channel);
   });
   if (outcome.result == WriteResult::ok) {
+    answer.freed_bytes += freed_bytes;
     const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
     for (const auto& [old, now] : pages) {
       answer.removed += static_cast<std::uint64_t>(std::count_if(old.begin(), old.end(), is_stroke) -
@@ -703,7 +716,7 @@ void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed,
   }
 }
 
-std::unique_ptr<Store> open_lmdb_store(const LmdbSettings& settings) {
+std::unique_ptr<TableStore> open_lmdb_store(const LmdbSettings& settings) {
   if (settings.map_size_bytes < kMapBytesMin) {
     throw StoreError("store folder " + settings.path + ": a map of " + std::to_string(settings.map_size_bytes) +
                      " bytes is too small; storage.map_size must be at least " + std::to_string(kMapBytesMin));

@@ -28,7 +28,7 @@
 
 namespace inkmesh::store {
 
-class LmdbStore final : public Store {
+class LmdbStore final : public TableStore {
  public:
   explicit LmdbStore(const LmdbSettings& settings);
 
@@ -38,11 +38,12 @@ class LmdbStore final : public Store {
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
-  using Store::ask;
-  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  IndexAnswer ask_with(const IndexQuery& query, const NewerStrokes& newer) override;
   std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
   std::optional<CopyPage> copies(const CopiesWanted& wanted) override;
   std::optional<NamePage> names(const NamesWanted& wanted) override;
+  std::optional<std::vector<std::uint64_t>> drawing_sizes(const std::vector<Channel>& channels) override;
+  std::optional<SizePage> sizes(const SizesWanted& wanted) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
@@ -62,6 +63,7 @@ class LmdbStore final : public Store {
   void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
   std::string pack_old_records(const ContinueRewrite& go_on) override;
+  std::string measure(const ContinueRewrite& go_on) override;
 
  private:
   /// One origin's strokes in a channel: 1 to head.seq.
@@ -160,6 +162,8 @@ class LmdbStore final : public Store {
 
   /// Several threads write, one at a time.
   Mutex write_mutex_;
+  /// Held while waiting for that one, so that a thread with many transactions lets others in between.
+  Mutex next_writer_mutex_;
   std::string fatal_error_ GUARDED_BY(write_mutex_);  ///< not empty: nothing is written any more
   StoreIdentity identity_ GUARDED_BY(write_mutex_);
   Changes changes_ GUARDED_BY(write_mutex_);  ///< during a rewrite

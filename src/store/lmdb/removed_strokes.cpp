@@ -38,10 +38,12 @@ bool RemovedStrokes::add(const StrokePtr& entry, Seq after, Page& page) {
   return page.add(is_forgotten ? core::part_of_gap(*entry, entry->seq, entry->seq, entry->removes) : entry);
 }
 
-bool RemovedStrokes::add_alone(const Origin& origin, Seq after, Seq last, Page& page) {
+bool RemovedStrokes::add_alone(const Origin& origin, Seq after, Seq last, Page& page,
+                               std::vector<std::uint64_t>& removed_at) {
   for (StrokePtr stroke = next(origin, after + 1, last); stroke != nullptr;) {
     const Seq seq = stroke->seq;
     if (!page.add(std::move(stroke))) return false;
+    removed_at.push_back(log_->removed_at());
     stroke = next(origin, seq + 1, last);
   }
   return true;

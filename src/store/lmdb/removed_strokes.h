@@ -1,7 +1,9 @@
 // Reads the history of a channel: its removed strokes, in the table `removed`. A damaged record is left out.
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "inkmesh/effect.h"
 #include "inkmesh/range_set.h"
@@ -27,7 +29,8 @@ class RemovedStrokes {
   /// the page is full.
   bool add(const StrokePtr& entry, Seq after, Page& page);
   /// Adds the history's strokes of an origin with numbers past `after`, up to `last`. Returns false when the page is full.
-  bool add_alone(const Origin& origin, Seq after, Seq last, Page& page);
+  /// `removed_at`: see ReadDone.
+  bool add_alone(const Origin& origin, Seq after, Seq last, Page& page, std::vector<std::uint64_t>& removed_at);
 
   const RangeSet& forgotten() const {
     return *forgotten_;

@@ -21,6 +21,10 @@ class RunReader {
   StrokePtr from(Seq seq);
   /// The stroke or gap with this number. Null: it is missing.
   StrokePtr at(Seq seq);
+  /// RunEntry::removed_at of the entry that was returned last, which must not be null.
+  std::uint64_t removed_at() const {
+    return run_[next_ - 1].removed_at;
+  }
   /// The highest number up to `last` whose entry is older than `since`, or 0. A binary search, because times rise with the numbers.
   /// A missing entry has the time of the next one, so a reader may get older strokes, but misses none.
   Seq last_before(TimeUs since, Seq last);

@@ -77,12 +77,13 @@ void recount_entries(MDB_txn* txn, const Tables& tables, RecordKind kind) {
   set_entry_count(txn, tables, kind, entries);
 }
 
-RunWriter::RunWriter(MDB_txn* txn, const Tables& tables, RecordKind kind, std::uint64_t page_bytes)
+RunWriter::RunWriter(MDB_txn* txn, const Tables& tables, RecordKind kind, std::uint64_t page_bytes, SizeChanges& sizes)
     : txn_(txn),
       tables_(tables),
       kind_(kind),
       value_bytes_max_(page_bytes - kLongValueHeaderBytes),
       table_(txn, table_of(tables, kind), page_bytes),
+      sizes_(sizes),
       fitting_bytes_(std::min(kRunBytesMax, 2 * value_bytes_max_)) {}
 
 void RunWriter::finish() {
@@ -113,6 +114,17 @@ void RunWriter::erase(const Channel& channel, const RangeSet& numbers) {
 }
 
 std::size_t RunWriter::erase_record(std::string_view key) {
+  if (const auto record = table_.find(MDB_SET_KEY, key))
+    sizes_.subtract(kind_, key, decode_run(kind_, key, record->value));
+  return drop_record(key);
+}
+
+void RunWriter::erase_run(std::string_view key, const RunEntries& entries) {
+  sizes_.subtract(kind_, key, entries);
+  drop_record(key);
+}
+
+std::size_t RunWriter::drop_record(std::string_view key) {
   const auto record = table_.find(MDB_SET_KEY, key);
   if (!record) return 0;
   const std::size_t entries = entries_of(kind_, *record);
@@ -132,7 +144,7 @@ void RunWriter::apply(Key key, std::vector<Change>& changes) {
       skip_past(change->seqs, old, merged);
       for (; ahead && ahead->seqs.first <= change->seqs.last; ahead = run_from(key, ahead->seqs.last + 1)) {
         key.set_seq(ahead->seqs.last);
-        erase_record(key.bytes());
+        erase_run(key.bytes(), ahead->entries);
         std::move(ahead->entries.begin(), ahead->entries.end(), std::back_inserter(old));
         skip_past(change->seqs, old, merged);
       }
@@ -175,7 +187,7 @@ void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
     entries.insert(entries.begin(), absorbed.begin(), absorbed.end());
     fitting_bytes_ = std::max(fitting_bytes_, std::min(kRunBytesMax, bytes + bytes / 16));
     key.set_seq(last);
-    erase_record(key.bytes());
+    erase_run(key.bytes(), absorbed);
   }
 }
 
@@ -208,6 +220,7 @@ void RunWriter::write_runs(Key& key, const RunEntries& entries) {
     }
     if (value.size() > value_bytes_max_ && end - begin > 1) continue;
     table_.put(key.bytes(), value);
+    sizes_.add(kind_, key.bytes(), begin, end);
     more_surplus_ += end - begin - 1;
     begin = end;
   }

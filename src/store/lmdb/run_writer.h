@@ -19,6 +19,7 @@
 #include "store/common/record.h"
 #include "store/common/run_record.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/size_changes.h"
 #include "store/lmdb/table_writes.h"
 
 namespace inkmesh::store {
@@ -31,8 +32,8 @@ void recount_entries(MDB_txn* txn, const Tables& tables, RecordKind kind);
 /// For one transaction. All functions throw LmdbError.
 class RunWriter {
  public:
-  /// `tables` must outlive the object, and have the table of that kind.
-  RunWriter(MDB_txn* txn, const Tables& tables, RecordKind kind, std::uint64_t page_bytes);
+  /// `tables` and `sizes` must outlive the object. The table of that kind must exist.
+  RunWriter(MDB_txn* txn, const Tables& tables, RecordKind kind, std::uint64_t page_bytes, SizeChanges& sizes);
 
   /// Each entry replaces what is stored under its numbers, and a gap that ends later keeps its rest. `entries`: of one origin in a
   /// channel. A damaged run in the way is deleted, so its other entries stay missing.
@@ -41,6 +42,8 @@ class RunWriter {
   void erase(const Channel& channel, const RangeSet& numbers);
   /// Deletes a whole record, if there is one with that key. Returns the number of its entries.
   std::size_t erase_record(std::string_view key);
+  /// The same without unpacking it, for a channel whose size does not count any more.
+  std::size_t drop_record(std::string_view key);
   /// After all writes: updates count_entries().
   void finish();
 
@@ -59,6 +62,7 @@ class RunWriter {
   };
 
   void apply(Key key, std::vector<Change>& changes);
+  void erase_run(std::string_view key, const RunEntries& entries);
   std::optional<StoredRun> run_from(Key& key, Seq seq);
   void absorb_short_runs(Key& key, RunEntries& entries);
   std::size_t entries_per_run(const RunEntries& entries) const;
@@ -69,6 +73,7 @@ class RunWriter {
   const RecordKind kind_;
   const std::size_t value_bytes_max_;  ///< that fit one page
   TableWrites table_;
+  SizeChanges& sizes_;
   std::int64_t more_surplus_ = 0;  ///< the entries that were added, less the records
   /// How many bytes, by unpacked_bytes_of(), are likely to fit a page. Learned from the last run.
   std::size_t fitting_bytes_;

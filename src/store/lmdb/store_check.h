@@ -15,7 +15,7 @@
 #include <string_view>
 
 #include "base/mutex.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/lmdb/lmdb_pages.h"
 #include "store/lmdb/write_batch.h"
@@ -30,7 +30,7 @@ class StoreCheck {
   /// All must outlive the object. `erasing`: held while a channel is erased.
   StoreCheck(const Env& env, SnapshotPool& snapshots, const Tables& tables, Store& store, Mutex& erasing, Write write);
 
-  /// See Store::check_part().
+  /// See DiskStore::check_part().
   Checked run(const std::string& from);
 
  private:

@@ -182,6 +182,15 @@ void StoreFile::read_records(const Channel& channel, const Origin& origin,
   });
 }
 
+void StoreFile::read_history(const Channel& channel, const Origin& origin,
+                             const std::function<void(const StrokePtr&, std::uint64_t)>& visit) {
+  walk("removed", std::string(Key::of_head(channel, origin).bytes()) + '\0',
+       [&visit](std::string_view key, std::string_view value) {
+         for (const auto& [stroke, removed_at] : decode_run(RecordKind::history, key, value))
+           visit(stroke, removed_at);
+       });
+}
+
 std::uint64_t StoreFile::check(const VisitStroke& visit, const std::function<void(double)>& progress) {
   std::uint64_t all = 0;
   for (const auto& [name, tree] : parts_->outline.tables)

@@ -47,6 +47,9 @@ class StoreFile {
   std::vector<StoredHead> heads_after(const Channel& channel, const Origin& origin, std::size_t max);
   /// Visits the strokes and gaps of one log in order, while `visit` returns true. Unlike read(), it allows numbers to be missing.
   void read_records(const Channel& channel, const Origin& origin, const std::function<bool(const StrokePtr&)>& visit);
+  /// Visits the removed strokes of one log in order, each with its Compact::removed_at.
+  void read_history(const Channel& channel, const Origin& origin,
+                    const std::function<void(const StrokePtr&, std::uint64_t)>& visit);
 
   /// Verifies the checksum, order and number of all records, and that each log is whole up to its head. Visits the strokes and gaps of
   /// all channels in turn, and returns the number of strokes in the history. `progress` gets 0 to 1.

@@ -120,7 +120,7 @@ void WriteBatch::replace(const Strokes& old, const Strokes& now, const Compact& 
 }
 
 RunWriter& WriteBatch::history() {
-  if (!history_) history_.emplace(txn_, tables_, RecordKind::history, page_bytes_);
+  if (!history_) history_.emplace(txn_, tables_, RecordKind::history, page_bytes_, sizes_);
   return *history_;
 }
 
@@ -291,9 +291,9 @@ std::size_t WriteBatch::erase_some(MDB_dbi table, std::string_view prefix, Erasu
   const std::uint64_t records = entry_count(txn_, table);
   for (const std::string& key : keys) {
     if (table == tables_.strokes) {
-      erasure.gone.strokes += strokes_.erase_record(key);
+      erasure.gone.strokes += strokes_.drop_record(key);
     } else if (table == tables_.removed) {
-      history().erase_record(key);
+      history().drop_record(key);
     } else if (table == tables_.ops) {
       ops_.erase_record(key);
     } else {

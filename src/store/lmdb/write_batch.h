@@ -27,9 +27,10 @@ class WriteBatch {
   WriteBatch(const WriteTxn& txn, const Tables& tables, std::uint64_t page_bytes)
       : txn_(txn.get()),
         tables_(tables),
-        strokes_(txn.get(), tables, RecordKind::strokes, page_bytes),
+        sizes_(txn.get(), tables),
+        strokes_(txn.get(), tables, RecordKind::strokes, page_bytes, sizes_),
         ops_(txn.get(), tables, page_bytes),
-        index_(txn.get(), tables),
+        index_(txn.get(), tables, sizes_),
         page_bytes_(page_bytes) {}
 
   void append(const std::vector<Append::Item>& items);
@@ -76,6 +77,9 @@ class WriteBatch {
   /// Only if the tables have an index, or get one.
   IndexWriter& index() {
     return index_;
+  }
+  SizeChanges& sizes() {
+    return sizes_;
   }
   // For writes that change no stroke of a drawing.
   MDB_txn* txn() const {
@@ -128,6 +132,7 @@ class WriteBatch {
 
   MDB_txn* const txn_;
   const Tables& tables_;
+  SizeChanges sizes_;
   RunWriter strokes_;
   OpWriter ops_;
   std::optional<RunWriter> history_;

@@ -86,8 +86,8 @@ Op Memtable::highest_op(std::string_view channel, std::string_view client) const
   return author == nullptr ? 0 : author->highest;
 }
 
-void Memtable::read(std::string_view channel, const Cursor& after, std::string_view only, std::size_t max,
-                    Strokes& strokes) const {
+void Memtable::read(std::string_view channel, const Cursor& after, const Cursor& upto, std::string_view only,
+                    std::size_t max, Strokes& strokes) const {
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return;
   for (const auto& [origin, log] : found->second.logs) {
@@ -95,7 +95,8 @@ void Memtable::read(std::string_view channel, const Cursor& after, std::string_v
     const Seq unseen = log.head - std::min(log.head, after.at(log.origin));
     const std::size_t begin = log.entries.size() - std::min<Seq>(log.entries.size(), unseen);
     const std::size_t end = begin + std::min(max, log.entries.size() - begin);
-    for (std::size_t at = begin; at < end; ++at)
+    const Seq last = upto.empty() ? kNumberMax : upto.at(log.origin);
+    for (std::size_t at = begin; at < end && first_seq(*log.entries[at].item.stroke) <= last; ++at)
       strokes.push_back(log.entries[at].item.stroke);
   }
 }

@@ -81,7 +81,7 @@ class Memtable {
 
   /// Appends the channel's strokes past `after` to `strokes`, in order of seq for each origin: only those of `only`
   /// unless it is empty, and at most `max` of each origin.
-  void read(std::string_view channel, const Cursor& after, std::string_view only, std::size_t max,
+  void read(std::string_view channel, const Cursor& after, const Cursor& upto, std::string_view only, std::size_t max,
             Strokes& strokes) const;
 
   /// Adds the strokes of the channel that its removals here remove permanently (model/removal_marks.h).

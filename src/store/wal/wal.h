@@ -60,6 +60,9 @@ class Wal {
   bool has_entries() const {
     return files_[current_].end != 0;
   }
+  bool is_half_full() const {
+    return files_[current_].end >= segment_bytes_ / 2;
+  }
   /// True when the current segment has room for the entry.
   bool fits(const WalEntryWriter& entry) const {
     return files_[current_].end + entry.bytes() <= segment_bytes_;

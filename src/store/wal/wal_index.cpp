@@ -1,6 +1,7 @@
 // The operations of a WalStore on whole channels: queries to the index, erasures, the rewrite.
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <set>
 #include <thread>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/timer_scale.h"
+#include "model/drawing_size.h"
 #include "model/feed.h"
 #include "store/wal/wal_store.h"
 
@@ -40,8 +42,7 @@ void WalStore::mend_heads(const RecoveredWal& recovered) {
   lmdb_->ask(LookUp{{channels.begin(), channels.end()}});
 }
 
-/// No store is before this one, so there are no newer strokes.
-IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/) {
+IndexAnswer WalStore::ask(const IndexQuery& query) {
   if (const auto* const rest = std::get_if<PutToRest>(&query))
     return checkpoint_channels(channels_in(*rest)) ? lmdb_->ask(query) : PutToRestDone{};
   if (const auto* const give = std::get_if<GiveAway>(&query)) {
@@ -50,8 +51,10 @@ IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/
     count_erased(gone);
     return gone;
   }
+  if (const auto* const add = std::get_if<AddToHistory>(&query))
+    return checkpoint_channels({add->channel}) ? lmdb_->ask(query) : AddedToHistory{};
   // The memtables first: so the answer has a stroke that moves to LMDB meanwhile.
-  return lmdb_->ask(query, in_memtables(query));
+  return lmdb_->ask_with(query, in_memtables(query));
 }
 
 /// Strokes in the memtables have no numbers in the feed yet: after a crash, recovery could number them differently.
@@ -81,12 +84,38 @@ std::optional<NamePage> WalStore::names(const NamesWanted& wanted) {
     look_up.channels.resize(wanted.limit);
     page->reached = look_up.channels.back();
   }
-  const auto found = std::get<LookedUp>(lmdb_->ask(look_up, newer));
+  const auto found = std::get<LookedUp>(lmdb_->ask_with(look_up, newer));
   for (const StoredChannel& stored : found.channels) {
     if (!stored.heads.empty() && !stored.deletion && !stored.is_leaving)
       page->entries.push_back(core::entry_of(stored.heads));
   }
   return page;
+}
+
+std::optional<std::vector<std::uint64_t>> WalStore::drawing_sizes(const std::vector<Channel>& channels) {
+  std::map<std::string_view, std::uint64_t> newer_bytes;
+  for (const Channel& channel : channels)
+    newer_bytes.emplace(drawing_of(channel), 0);
+  // The tables first: strokes that move there meanwhile are left out, and not counted twice.
+  auto sizes = lmdb_->drawing_sizes(channels);
+  if (!sizes) return sizes;
+  std::set<std::pair<Channel, Origin>> logs;
+  for (const StoredHead& head : in_memtables(ListChannels{}).heads) {
+    if (newer_bytes.count(drawing_of(head.channel)) != 0) logs.emplace(head.channel, head.origin);
+  }
+  for (const auto& [channel, origin] : logs) {
+    Read newer{0, channel, {}, SIZE_MAX, SIZE_MAX, origin};
+    newer.after.set(origin, lmdb_->head(channel, origin));
+    for (const StrokePtr& stroke : read_memtables(newer))
+      newer_bytes.at(drawing_of(channel)) += core::counted_bytes(*stroke);
+  }
+  for (std::size_t next = 0; next < channels.size(); ++next)
+    (*sizes)[next] += newer_bytes.at(drawing_of(channels[next]));
+  return sizes;
+}
+
+std::optional<SizePage> WalStore::sizes(const SizesWanted& wanted) {
+  return lmdb_->sizes(wanted);
 }
 
 bool WalStore::await_tables(MonotonicMs asked_ms) {
@@ -116,7 +145,7 @@ NewerStrokes WalStore::in_memtables(const IndexQuery& query) const {
   check_alive();
   if (due != nullptr && due->after.due_ms != kChangedDueMs) return newer;
   for (const Memtable* const memtable : {&sealed_, &active_}) {
-    memtable->read(kDeletionsChannel, {}, {}, SIZE_MAX, newer.deletions);
+    memtable->read(kDeletionsChannel, {}, {}, {}, SIZE_MAX, newer.deletions);
     if (look_up == nullptr) {
       memtable->add_heads(newer.heads);
       continue;
@@ -159,6 +188,12 @@ void WalStore::count_erased(const GivenAway& gone) {
 
 std::string WalStore::pack_old_records(const ContinueRewrite& go_on) {
   std::string failure = lmdb_->pack_old_records(go_on);
+  count_erased({});
+  return failure;
+}
+
+std::string WalStore::measure(const ContinueRewrite& go_on) {
+  std::string failure = lmdb_->measure(go_on);
   count_erased({});
   return failure;
 }

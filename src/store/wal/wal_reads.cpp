@@ -55,8 +55,8 @@ Strokes WalStore::read_memtables(const Read& read) const {
   Strokes strokes;
   const MutexLock lock(mutex_);
   check_alive();
-  sealed_.read(read.channel, after, read.only, max, strokes);
-  active_.read(read.channel, after, read.only, max, strokes);
+  for (const Memtable* const table : {&sealed_, &active_})
+    table->read(read.channel, after, read.upto, read.only, max, strokes);
   return strokes;
 }
 

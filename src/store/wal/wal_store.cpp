@@ -110,7 +110,7 @@ Append chunk_of(const std::vector<const Append::Item*>& items, std::size_t first
 }
 
 /// 0 if the meta entry is missing.
-std::uint64_t stored_number(Store& lmdb, const char* name) {
+std::uint64_t stored_number(TableStore& lmdb, const char* name) {
   const std::string text = lmdb.meta()[name];
   std::uint64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
@@ -127,13 +127,13 @@ MetaEntry lost_records_mark() {
 }
 
 /// A backup has no WAL, and resyncs for a reason of its own.
-bool is_copied(Store& lmdb) {
+bool is_copied(TableStore& lmdb) {
   return resync_reason(lmdb.meta()[kCompleteMark]) == ResyncReason::copied;
 }
 
 /// Returns true if a segment that was in use is missing or shorter. It marks the store at once, because opening the WAL restores the
 /// size of the files.
-bool mark_if_segment_shrank(Store& lmdb, const std::string& folder) {
+bool mark_if_segment_shrank(TableStore& lmdb, const std::string& folder) {
   if (shorter_segment_bytes(folder) >= stored_number(lmdb, kSegmentsEntry) || is_copied(lmdb)) return false;
   const WriteOutcome outcome = lmdb.put_meta({lost_records_mark()});
   if (outcome.result == WriteResult::fatal) throw StoreError(outcome.detail);
@@ -148,7 +148,7 @@ std::unique_ptr<WalStore> open_store(const LmdbSettings& settings) {
   return open_store(open_lmdb_store(settings), settings);
 }
 
-std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSettings& settings) {
+std::unique_ptr<WalStore> open_store(std::unique_ptr<TableStore> lmdb, const LmdbSettings& settings) {
   WalSettings wal;
   wal.checkpoint_after = scaled(wal.checkpoint_after);
   wal.folder = settings.path;
@@ -159,7 +159,7 @@ std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSett
   return std::make_unique<WalStore>(std::move(lmdb), wal);
 }
 
-WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
+WalStore::WalStore(std::unique_ptr<TableStore> lmdb, const WalSettings& settings)
     : lmdb_(std::move(lmdb)),
       folder_(settings.folder),
       checkpoint_after_(settings.checkpoint_after),
@@ -254,7 +254,7 @@ void WalStore::recover_damaged(RecoveredWal&& recovered) {
            std::tie(b.stroke->channel, b.stroke->origin, b.stroke->seq);
   });
   WriteOutcome outcome;
-  if (!found.items.empty()) outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
+  if (!found.items.empty()) outcome = write_lmdb([&](TableStore& lmdb) { return lmdb.append_after_loss(found); });
   // Without room the next entries would overwrite these strokes.
   if (outcome.result != WriteResult::ok) throw StoreError(outcome.detail);
   count_stored();
@@ -367,7 +367,12 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
       if (add(active_, item, author)) outcome.duplicates.push_back(stroke.channel);
     }
   }
-  if (active_.channels() >= kChannelsPerCheckpoint) checkpointer_.wake();
+  const bool is_running = sealed_generation_ != 0;
+  if (active_.channels() >= kChannelsPerCheckpoint || (is_running && wal_.is_half_full())) {
+    is_next_due_ = true;
+    has_backlog_ = is_running;
+    checkpointer_.wake();
+  }
   return outcome;
 }
 
@@ -375,7 +380,7 @@ WriteOutcome WalStore::append_to_lmdb(const std::vector<const Append*>& groups) 
   const MutexLock wal_lock(wal_mutex_);
   if (!checkpoint_all()) return failure();
   const std::vector<MetaEntry> entries = checkpoint_entries(wal_.generation() - 1, position_ + 1);
-  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_with_meta(groups, entries); });
+  WriteOutcome outcome = write_lmdb([&](TableStore& lmdb) { return lmdb.append_with_meta(groups, entries); });
   if (outcome.result == WriteResult::fatal) set_failure(outcome);
   if (outcome.result != WriteResult::ok) return outcome;
   ++position_;
@@ -392,7 +397,7 @@ WriteOutcome WalStore::repair(const Repair& repair) {
   const MutexLock wal_lock(wal_mutex_);
   // LMDB can overwrite a stroke only after it has it.
   if (!checkpoint_all()) return failure();
-  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.repair(repair); });
+  WriteOutcome outcome = write_lmdb([&](TableStore& lmdb) { return lmdb.repair(repair); });
   const MutexLock lock(mutex_);
   for (const StrokePtr& stroke : repair.strokes)
     raise_highest_op(*stroke);
@@ -400,7 +405,7 @@ WriteOutcome WalStore::repair(const Repair& repair) {
 }
 
 WriteOutcome WalStore::put_meta(const std::vector<MetaEntry>& entries) {
-  return write_lmdb([&](Store& lmdb) { return lmdb.put_meta(entries); });
+  return write_lmdb([&](TableStore& lmdb) { return lmdb.put_meta(entries); });
 }
 
 /// Returns true if the store has another stroke with this op.
@@ -463,6 +468,7 @@ void WalStore::seal() {
   std::swap(sealed_, active_);
   sealed_generation_ = wal_.generation();
   sealed_position_ = position_;
+  is_next_due_ = false;
   wal_.next_segment();
   checkpointer_.wake();
 }
@@ -546,10 +552,11 @@ WriteOutcome WalStore::failure() const {
 void WalStore::set_failure(const WriteOutcome& outcome) {
   const MutexLock lock(mutex_);
   if (failure_.result != WriteResult::fatal) failure_ = outcome;
+  has_backlog_ = false;  // writers are refused now, and should hear that soon
   checkpoint_done_.notify_all();
 }
 
-WriteOutcome WalStore::write_lmdb(const std::function<WriteOutcome(Store&)>& write) {
+WriteOutcome WalStore::write_lmdb(const std::function<WriteOutcome(TableStore&)>& write) {
   if (WriteOutcome outcome = write_waiting_meta(); outcome.result != WriteResult::ok) return outcome;
   WriteOutcome outcome = write(*lmdb_);
   const MutexLock lock(usage_mutex_);
@@ -597,7 +604,7 @@ bool WalStore::wait_for_sealed() {
         continue;
       }
       const auto due = active_since_ + checkpoint_after_;
-      if (!checkpointer_.stopping() && Clock::now() < due && active_.channels() < kChannelsPerCheckpoint) {
+      if (!checkpointer_.stopping() && Clock::now() < due && !is_next_due_) {
         checkpointer_.wait(lock, due);
         continue;
       }
@@ -612,17 +619,22 @@ bool WalStore::wait_for_sealed() {
 ///
 /// The flushes of the WAL queue behind a transaction's writes, so transactions are short, and the pause lets that queue drain. Large
 /// transactions write fewer pages for each stroke. They are for a checkpoint that somebody waits for, or that would not end well before
-/// the other segment is full, and for so many channels that each transaction would write much of the index again.
+/// the other segment is half full, and for so many channels that each transaction would write much of the index again.
 std::size_t WalStore::pace_checkpoint(std::size_t strokes) {
   constexpr std::size_t usual = 512;
   constexpr std::size_t hurried = 4096;
+  constexpr std::size_t bytes_max = std::size_t{2}
+                                    << 20;  // a MetaEntry waits for the transaction, and all commits for that
   constexpr std::chrono::milliseconds pause{20};
   MutexLock lock(mutex_);
-  const bool is_behind = active_.bytes() > sealed_.bytes() / 8 + sealed_.bytes() / 2 * checkpointed_ / strokes;
-  if (checkpoint_waiters_ != 0 || is_behind || checkpointer_.stopping()) return hurried;
+  const std::size_t room = std::min<std::size_t>(sealed_.bytes(), wal_entry_bytes_max_);
+  const bool is_behind = is_next_due_ || active_.bytes() > room / 8 + room / 2 * checkpointed_ / strokes;
+  if (checkpoint_waiters_ != 0 || checkpointer_.stopping()) return hurried;
+  const std::size_t most = std::clamp<std::size_t>(strokes * bytes_max / (sealed_.bytes() + 1), 1, hurried);
+  if (is_behind) return most;
   if (checkpointed_ != 0) checkpointer_.wait(lock, Clock::now() + pause);
   const bool changes_much_of_index = sealed_.channels() > channels_ / 16;
-  return changes_much_of_index ? std::clamp(sealed_.channels(), usual, hurried) : usual;
+  return std::min(most, changes_much_of_index ? std::max(sealed_.channels(), usual) : usual);
 }
 
 /// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
@@ -639,6 +651,7 @@ WriteOutcome WalStore::checkpoint() {
     const MutexLock lock(mutex_);
     freed = std::exchange(sealed_, Memtable(++memtable_id_));
     sealed_generation_ = 0;
+    has_backlog_ = false;
     checkpointed_ = 0;
     if (failure_.result == WriteResult::full) failure_ = {};
     if (Clock::now() >= forget_authors_at_) {
@@ -665,7 +678,7 @@ WriteOutcome WalStore::write_to_tables(const std::vector<MetaEntry>& entries) {
     const Append chunk = chunk_of(items, checkpointed_, size);
     const bool is_last = checkpointed_ + size == items.size();
     WriteOutcome outcome = write_lmdb(
-        [&](Store& lmdb) { return is_last ? lmdb.append_with_meta({&chunk}, entries) : lmdb.append({&chunk}); });
+        [&](TableStore& lmdb) { return is_last ? lmdb.append_with_meta({&chunk}, entries) : lmdb.append({&chunk}); });
     if (outcome.result == WriteResult::full && shrink_history()) continue;
     if (outcome.result == WriteResult::full && size > 1) {
       size /= 2;

@@ -23,7 +23,7 @@
 
 #include "base/mutex.h"
 #include "base/worker.h"
-#include "store/common/store.h"
+#include "store/common/disk_store.h"
 #include "store/lmdb/lmdb_store.h"
 #include "store/wal/author_cache.h"
 #include "store/wal/memtable.h"
@@ -38,10 +38,10 @@ struct WalSettings {
   std::chrono::milliseconds checkpoint_after{5'000};
 };
 
-class WalStore final : public Store {
+class WalStore final : public DiskStore {
  public:
   /// `lmdb`: an LmdbStore, or a substitute in tests. Throws StoreError.
-  WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings);
+  WalStore(std::unique_ptr<TableStore> lmdb, const WalSettings& settings);
   /// Checkpoints everything, unless LMDB is full.
   ~WalStore() override;
 
@@ -52,26 +52,35 @@ class WalStore final : public Store {
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
-  using Store::ask;
-  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  IndexAnswer ask(const IndexQuery& query) override;
   std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
   std::optional<CopyPage> copies(const CopiesWanted& wanted) override;
   std::optional<NamePage> names(const NamesWanted& wanted) override;
+  std::optional<std::vector<std::uint64_t>> drawing_sizes(const std::vector<Channel>& channels) override;
+  std::optional<SizePage> sizes(const SizesWanted& wanted) override;
   bool await_tables(MonotonicMs asked_ms) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
   std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
-  bool is_new_op(const Channel& channel, const ClientName& client, Op op) override;
   Op highest_op(const Channel& channel, const ClientName& client) override;
   StoreUsage usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
-  bool shrink_history() override;
   std::optional<Checked> check_part(const std::string& from) override;
   void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
   std::string pack_old_records(const ContinueRewrite& go_on) override;
+  std::string measure(const ContinueRewrite& go_on) override;
+
+  /// True if find_op() would find nothing, and the store knows that without its disk. It mostly does after a find_op() for the client.
+  bool is_new_op(const Channel& channel, const ClientName& client, Op op);
+
+  /// True while a checkpoint runs and enough for the next one has arrived already. If writers do not slow down, the other half of the
+  /// segment fills up, and append() waits for the checkpoint. Any thread.
+  bool has_backlog() const {
+    return has_backlog_.load(std::memory_order_relaxed);
+  }
 
   /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
   bool wal_damaged() const {
@@ -120,8 +129,9 @@ class WalStore final : public Store {
   std::size_t pace_checkpoint(std::size_t strokes);
 
   // Any thread.
-  WriteOutcome write_lmdb(const std::function<WriteOutcome(Store&)>& write);
+  WriteOutcome write_lmdb(const std::function<WriteOutcome(TableStore&)>& write);
   WriteOutcome write_waiting_meta();
+  bool shrink_history();
   WriteOutcome failure() const;
   void set_failure(const WriteOutcome& outcome);
   bool wait_for_checkpoint() REQUIRES(wal_mutex_);
@@ -137,7 +147,7 @@ class WalStore final : public Store {
   RangeSet forgotten_in_memtables(const Channel& channel) const;
   void add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const;
 
-  const std::unique_ptr<Store> lmdb_;
+  const std::unique_ptr<TableStore> lmdb_;
   const std::string folder_;
   const std::chrono::milliseconds checkpoint_after_;
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
@@ -164,10 +174,12 @@ class WalStore final : public Store {
   std::uint64_t sealed_generation_ GUARDED_BY(mutex_) = 0;  ///< of that segment; 0: it is free
   std::uint64_t sealed_position_ GUARDED_BY(mutex_) = 0;    ///< position() after its last entry
   Clock::time_point active_since_ GUARDED_BY(mutex_);       ///< when active_ got its first stroke
-  std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;            ///< stored, in all places
+  bool is_next_due_ GUARDED_BY(mutex_) = false;   ///< active_ is checkpointed as soon as the other segment is free
+  std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;  ///< stored, in all places
   std::uint64_t channels_ GUARDED_BY(mutex_) = 0;
   AuthorCache authors_ GUARDED_BY(mutex_);
   Clock::time_point forget_authors_at_ GUARDED_BY(mutex_);
+  std::atomic<bool> has_backlog_{false};  ///< changed only with mutex_
   /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
   WriteOutcome failure_ GUARDED_BY(mutex_);
 
@@ -191,6 +203,6 @@ class WalStore final : public Store {
 /// Opens or creates the store of a node. Throws StoreError.
 std::unique_ptr<WalStore> open_store(const LmdbSettings& settings);
 /// `lmdb`: opened with these settings.
-std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSettings& settings);
+std::unique_ptr<WalStore> open_store(std::unique_ptr<TableStore> lmdb, const LmdbSettings& settings);
 
 }  // namespace inkmesh::store

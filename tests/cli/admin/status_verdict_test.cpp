@@ -5,6 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <string_view>
+#include <vector>
+
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli::status_verdict_test {
 namespace {
@@ -84,6 +88,38 @@ TEST(Verdict, ANodeThatHasAnsweredNeedsNoStart) {
                                 HasSubstr("current cluster file"), HasSubstr("restart"))));
 }
 
+/// Judges a status in which one problem about ws2 and one note have this code and this text.
+Verdict verdict_of_code(std::string_view code, const std::string& text) {
+  const std::string codes = "[\"" + std::string(code) + "\"]";
+  const std::string texts = "[\"" + text + "\"]";
+  return verdict_with(R"("problems":)" + texts + R"(,"problem_codes":)" + codes +
+                      R"(,"problem_peers":["ws2"],"notes":)" + texts + R"(,"note_codes":)" + codes);
+}
+
+TEST(Verdict, RewordingATextChangesNoVerdict) {
+  std::vector<std::string_view> codes(std::begin(kProblemNames), std::end(kProblemNames));
+  codes.emplace_back("of_a_later_release");
+  for (const std::string_view code : codes) {
+    for (const char* text : {"Other words.", "ws2 does not answer other nodes.", "STROKES MAY BE MISSING"}) {
+      SCOPED_TRACE(std::string(code) + ": " + text);
+      const Verdict verdict = verdict_of_code(code, text);
+      const bool is_absent = code == "peer_down" || code == "peer_not_reached";
+      EXPECT_THAT(verdict.problems, ElementsAre(HasSubstr(is_absent ? "are not reached: ws2 (by ws1)" : text)));
+      EXPECT_THAT(verdict.notes, ElementsAre(text));
+      EXPECT_EQ(verdict.has_disk_loss, code == "disk_loss");
+    }
+  }
+}
+
+TEST(Verdict, TheNoteAboutLostDisksGetsTheAddressAndIsThereOnceInAMixedCluster) {
+  const std::string notes = R"("notes":["STROKES MAY BE MISSING: give-up URL --disk-loss","Ask URL again"])";
+  const Verdict verdict =
+      judge({answer("ws1", notes), answer("ws2", notes + R"(,"note_codes":["disk_loss","open_to_all"])")},
+            KeyRotation::tolerated, "http://a");
+  EXPECT_TRUE(verdict.has_disk_loss);
+  EXPECT_THAT(verdict.notes, ElementsAre(EndsWith("give-up http://a --disk-loss"), "Ask URL again"));
+}
+
 TEST(Verdict, ALeavingNodeThatOthersListAgainNeedsAReload) {
   const auto at = [](const std::string& id, const std::string& stage) {
     return answer(id, R"("problems":["own"],"nodes":[{"id":"ws1"}],"list_change":{"stage":")" + stage + "\"}");
@@ -128,6 +164,40 @@ TEST(Verdict, KeysThatDifferAreANoteWhileAllNodesShareOne) {
         R"("token_keys":{"k2":"B"},"token_key_sets":{"k2":["b"]})",
         R"("token_keys":{"k1":"B","k2":"C"},"token_key_sets":{"k1":["b"],"k2":["a"]})", R"("token_keys":{"k1":"B"})"})
     EXPECT_THAT(with(broken).problems, testing::Contains(HasSubstr("token key k1 differs"))) << broken;
+}
+
+TEST(Verdict, WaitingLastsUntilAllNodesHaveTheSameTokenKeys) {
+  const std::string own = R"("token_keys":{"k1":"AB","k2":"C"},"token_key_sets":{"k1":["a","b"],"k2":["c"]})";
+  const auto with = [&own](const std::string& members, KeyRotation rotation) {
+    return judge({answer("ws1", own), answer("ws2", members)}, rotation).problems;
+  };
+  for (const char* unfinished :
+       {R"("token_keys":{"k1":"AB"},"token_key_sets":{"k1":["a","b"]})",
+        R"("token_keys":{"k1":"AB"},"token_key_sets":{"k1":["a","b"]},"version":"9.0.0")",
+        R"("token_keys":{"k1":"AB","k2":"C","k3":"D"},"token_key_sets":{"k1":["a","b"],"k2":["c"],"k3":["d"]})",
+        R"("token_keys":{"k1":"A","k2":"C"},"token_key_sets":{"k1":["a"],"k2":["c"]})",
+        R"("token_keys":{"k1":"BD","k2":"C"},"token_key_sets":{"k1":["b","d"],"k2":["c"]})"}) {
+    EXPECT_THAT(with(unfinished, KeyRotation::awaited), ElementsAre(EndsWith("reload each node."))) << unfinished;
+    EXPECT_THAT(with(unfinished, KeyRotation::tolerated), IsEmpty()) << unfinished;
+  }
+  // The same keys under other kids; a later release that can use one more key of the file.
+  for (const char* finished :
+       {R"("token_keys":{"k1":"BA","k2":"C"},"token_key_sets":{"k1":["b","a","a"],"k2":["c"]})",
+        R"("token_keys":{"k1":"ABD","k2":"C"},"token_key_sets":{"k1":["a","b","d"],"k2":["c"]},"version":"9.0.0")"})
+    EXPECT_THAT(with(finished, KeyRotation::awaited), IsEmpty()) << finished;
+}
+
+TEST(Verdict, KeysOfNodesAndWebhooksThatDifferAreNotes) {
+  const NodeAnswer first = answer("ws1", R"("node_keys":{"ws1":"a","ws2":"b"},"webhook_secrets":{"search":"s"})");
+  const auto with = [&first](const std::string& members) {
+    return judge({first, answer("ws2", members)}, KeyRotation::awaited);
+  };
+  const Verdict rotating = with(R"("node_keys":{"ws1":"x","ws2":"b"},"webhook_secrets":{"search":"t"})");
+  EXPECT_THAT(rotating.problems, IsEmpty());
+  EXPECT_THAT(rotating.notes,
+              ElementsAre(HasSubstr("keys of the node ws1 differ"), HasSubstr("webhook search differ")));
+  EXPECT_THAT(with(R"("node_keys":{"ws2":"b","ws3":"c"},"webhook_secrets":{})").notes, IsEmpty());
+  EXPECT_THAT(with({}).notes, IsEmpty());
 }
 
 TEST(Verdict, OnlyANodeThatMayBeSwitchedOffPassesAfterItsRemoval) {

@@ -8,10 +8,11 @@
 
 namespace inkmesh::cli::disk_loss_test {
 
-/// Three nodes answer the roll call. Those in `losses` also answer the question, with that time.
+/// Three nodes answer the roll call. Those in `losses` also answer the question, with that time. Any two have all strokes.
 CallCluster cluster_with(std::map<NodeId, TimeUs> losses) {
   return [losses = std::move(losses)](const BackupRequest& request) {
     BackupAnswer answer;
+    answer.complete = request.nodes.size() != 1;
     for (const char* const node : {"ws1", "ws2", "ws3"}) {
       const bool is_asked = !request.nodes.empty() && request.nodes.front() == node;
       const bool answers = request.nodes.empty() || (is_asked && losses.count(node) != 0);
@@ -22,36 +23,31 @@ CallCluster cluster_with(std::map<NodeId, TimeUs> losses) {
   };
 }
 
-template <typename Error>
-BackupAnswer fail_with(const BackupRequest& /*request*/) {
-  throw Error("refused");
-}
-
 TEST(DiskLossQuestion, TheLatestLossOfAnyNodeCounts) {
   EXPECT_EQ(disk_loss_before_backup(cluster_with({{"ws1", 7}, {"ws2", 9}, {"ws3", 0}})), 9U);
-  EXPECT_EQ(disk_loss_before_backup(cluster_with({{"ws2", 0}})), 0U);
+  EXPECT_EQ(disk_loss_before_backup(cluster_with({{"ws2", 0}, {"ws3", 0}})), 0U);
 }
 
 TEST(DiskLossQuestion, SilenceDoesNotMeanThatNoDiskWasLost) {
   const CallCluster silent = cluster_with({});
   EXPECT_FALSE(unresolved_disk_loss(silent).has_value());
-  EXPECT_THROW(disk_loss_before_backup(silent), std::runtime_error);
+  EXPECT_FALSE(disk_loss_before_backup(silent).has_value());
   EXPECT_THROW(resolve_disk_loss(silent, 7), std::runtime_error);
 }
 
-TEST(DiskLossQuestion, ABackupIgnoresOnlyTheRefusalOfAnOlderRelease) {
-  EXPECT_EQ(disk_loss_before_backup(fail_with<UnknownQuestion>), 0U);
-  EXPECT_THROW(disk_loss_before_backup(fail_with<std::runtime_error>), std::runtime_error);
+TEST(DiskLossQuestion, ANodeThatHasNotHeardOfALossDoesNotDenyItAlone) {
+  EXPECT_FALSE(disk_loss_before_backup(cluster_with({{"ws3", 0}})).has_value());
 }
 
-TEST(DiskLossQuestion, AnOlderNodeBehindTheBalancerHidesNoLoss) {
-  const CallCluster upgraded = cluster_with({{"ws1", 7}, {"ws2", 7}, {"ws3", 7}});
-  for (const char* const refused : {"ws1", "ws2", "ws3"}) {
-    const CallCluster mixed = [&](const BackupRequest& request) {
-      const bool reaches_older_node = !request.nodes.empty() && request.nodes.front() == refused;
-      return reaches_older_node ? fail_with<UnknownQuestion>(request) : upgraded(request);
+TEST(DiskLossQuestion, NoFailedRequestHidesALossFromABackup) {
+  const CallCluster cluster = cluster_with({{"ws1", 7}, {"ws2", 7}, {"ws3", 0}});
+  for (unsigned failing = 0; failing < 5; ++failing) {
+    unsigned requests = 0;
+    const CallCluster flaky = [&](const BackupRequest& request) {
+      if (requests++ == failing) throw std::runtime_error("HTTP status 400");
+      return cluster(request);
     };
-    EXPECT_EQ(disk_loss_before_backup(mixed), 7U) << refused;
+    EXPECT_NE(disk_loss_before_backup(flaky), std::optional<TimeUs>(0)) << failing;
   }
 }
 

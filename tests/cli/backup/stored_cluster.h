@@ -19,7 +19,7 @@ namespace inkmesh::cli {
 
 struct StoredNode {
   store::TemporaryFolder folder;
-  std::unique_ptr<store::Store> store = store::open_lmdb(folder);
+  std::unique_ptr<store::TableStore> store = store::open_lmdb(folder);
   bool is_up = true;
   bool is_resyncing = false;
 };
@@ -49,7 +49,7 @@ class StoredCluster {
     catch_up(2, kDeletionsChannel);
   }
   void catch_up(std::size_t node, const Channel& channel) {
-    store::Store& store = *nodes.at(node).store;
+    store::TableStore& store = *nodes.at(node).store;
     Append append;
     for (const auto& [origin, log] : logs[channel])
       append.items.insert(append.items.end(), log.begin() + static_cast<std::ptrdiff_t>(store.head(channel, origin)),
@@ -97,7 +97,7 @@ class StoredCluster {
   std::function<void(const BackupRequest&)> before_call = [](const BackupRequest&) {};
   std::function<void(BackupAnswer&)> tamper = [](BackupAnswer&) {};
   store::TemporaryFolder folder;
-  std::unique_ptr<store::Store> backup = store::open_lmdb(folder);
+  std::unique_ptr<store::TableStore> backup = store::open_lmdb(folder);
 
  private:
   static NodeId id_of(std::size_t node) {

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "base/cluster_config.h"
+#include "cli/dev/dev_plan.h"
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli::dev_test {
@@ -59,7 +60,38 @@ TEST(Dev, PortsAreValidAndDistinct) {
   EXPECT_EQ(refusal_of(arguments_of(2, 65'535)), "--port: ports 65535 to 65536 are not all within 1 to 65535");
   DevArguments meets = arguments_of(3, 8081);
   meets.gossip_port = 8083;
-  EXPECT_THAT(refusal_of(meets), HasSubstr("127.0.0.1:8083 is taken by nodes[0].gossip"));
+  EXPECT_THAT(refusal_of(meets),
+              testing::StartsWith("--gossip-port: ports 8083 to 8085 would overlap with ports 8081 to 8083 of --port"));
+  meets.gossip_port = 10'080;
+  EXPECT_THAT(refusal_of(meets), testing::StartsWith("--gossip-port: ports 10080 to 10082 would overlap"));
+  meets.mesh_port = 9081;
+  EXPECT_EQ(refusal_of(meets), "accepted");
+  meets.mesh_port = 8079;
+  EXPECT_THAT(refusal_of(meets), testing::StartsWith("--mesh-port: "));
+}
+
+TEST(Dev, AnErrorNamesItsOptionAndNoPartOfTheClusterFile) {
+  using Mistake = void (*)(DevArguments&);
+  const std::pair<const char*, Mistake> mistakes[] = {
+      {"--nodes: ", [](DevArguments& given) { given.nodes = 0; }},
+      {"--gossip-port: ", [](DevArguments& given) { given.gossip_port = 8081; }},
+      {"--mesh-port: ", [](DevArguments& given) { given.mesh_port = 9081; }},
+      {"--replicas: ", [](DevArguments& given) { given.replicas = 17; }},
+      {"--ack: ", [](DevArguments& given) { given.ack = 4; }},
+      {"--data: ", [](DevArguments& given) { given.folder = "/tmp/{host}"; }},
+      {"--map-size: ", [](DevArguments& given) { given.map_size = "1KiB"; }},
+      {"--advertise: ", [](DevArguments& given) { given.advertise = "a b"; }}};
+  for (const unsigned nodes : {1U, 3U, 100U}) {
+    for (const auto& [option, make] : mistakes) {
+      DevArguments arguments = arguments_of(nodes, 8081);
+      arguments.network = true;
+      arguments.advertise = "192.0.2.1";
+      make(arguments);
+      const std::string refusal = refusal_of(arguments);
+      EXPECT_THAT(refusal, testing::StartsWith(option));
+      EXPECT_THAT(refusal, testing::Not(testing::AnyOf(HasSubstr("yaml"), HasSubstr("nodes["))));
+    }
+  }
 }
 
 TEST(Dev, AckIsTwoWherePossible) {

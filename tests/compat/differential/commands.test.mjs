@@ -23,6 +23,7 @@ const harmfulDifference = correction('the check passed, although one node refuse
 // ---- commands ----------------------------------------------------------------------------------------------------------
 
 const SCENE = JSON.stringify({ type: 'excalidraw', version: 2, elements: [] });
+const NO_SERVICE = '#!/bin/sh\necho 0\n';
 const HISTORY = '/channels/{name}/strokes';
 const URLS = ['{url}', '{url}/', '{address}', 'ws://{address}/ws'];
 const SWITCHES = [[], ['--quiet', '--stay'], ['-q', '--token', '{token}']];
@@ -150,6 +151,20 @@ const COMMANDS = [
     prepare: async (side, name) =>
       writeFile(path.join(side.folder, `${name}.yaml`), (await readFile(side.cluster.configFile, 'utf8')).replace('/data/', `/${name}/`)),
     shown: nothing,
+  },
+  {
+    command: 'init',
+    parts: {
+      name: ['draw.example.org', 'draw.example.org/'],
+      servers: [['10.0.0.7', '10.0.0.8', '10.0.0.9'], [], ['10.0.0.9', '10.0.0.10']],
+      balancer: [[], '--balancer=10.0.0.7'],
+    },
+    shown: (text) => text.split('\n').filter((line) => /^(Created|Updated|  scp) /.test(line)),
+  },
+  {
+    command: 'invite',
+    parts: { name: ['Ms Lee', 'lee@staff.example.org', '李老师'], config: [['--config', '{folder}/sign_in.yaml'], ['-c', 'sign_in.yaml']] },
+    shown: (text) => claimsOf(text.trim().split('#sign-in=')[1]),
   },
 ];
 
@@ -308,7 +323,8 @@ describe('commands give the results of the releases', { skip: withoutReleased },
         'exported.jsonl': (await runCommand(side, ['export', '{url}', 'drawing_fixed'])).stdout,
         'plan.excalidraw': SCENE,
         'plan.yjs': update,
-        systemctl: '#!/bin/sh\necho 0\n', // no service runs
+        'sign_in.yaml': (await readFile(side.cluster.configFile, 'utf8')).replace(/^auth:\n/m, '$&  sign_in: {key: k1}\n'),
+        systemctl: NO_SERVICE,
       };
       for (const [name, contents] of Object.entries(files)) await writeFile(path.join(side.folder, name), contents, { mode: 0o755 });
       assert.equal((await runCommand(side, ['status', '{url}', '--wait', '55'])).error, undefined);
@@ -330,6 +346,13 @@ describe('commands give the results of the releases', { skip: withoutReleased },
     await compare(pairs, { url: URLS, nodes: ['ws2', ['ws2', 'ws2']], yes: ['--yes', '-y'] }, (side, values, name) =>
       callCommand(side, { command: 'give-up', shown: (text) => /^Given up.*?:/m.exec(text)[0] }, values, name));
   });
+
+  it('inkmesh retire, for the node that was given up', () =>
+    compare(pairs, { node: ['--node=ws2'] }, async (side, { node }, name) => {
+      await writeFile(path.join(side.folder, 'systemctl'), NO_SERVICE, { mode: 0o755 });
+      const { call, error } = await runCommand(side, ['retire', '{url}', '--config', '{folder}/cluster.yaml', node], name);
+      return { call, error, hasStore: existsSync(path.join(side.cluster.nodes[1].dataFolder, 'data.mdb')) };
+    }));
 
   it('inkmesh check, with key files, tokens and settings', () =>
     compare(sides, { keyFile: KEY_FILES, claims: CLAIMS, settings: SETTINGS }, checkFiles));
@@ -361,7 +384,7 @@ describe('commands give the results of the releases', { skip: withoutReleased },
     }));
 
   it('every command of the releases is among these', async () => {
-    const called = [...COMMANDS.map(({ command }) => command), 'give-up', 'node', 'dev'];
+    const called = [...COMMANDS.map(({ command }) => command), 'give-up', 'retire', 'node', 'dev'];
     assert.deepEqual((await releasedNames(/^command inkmesh (\S+)$/gm)).sort(), [...new Set(called)].sort());
   });
 });

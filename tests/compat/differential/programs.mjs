@@ -81,9 +81,10 @@ class Side {
   }
 }
 
-/** Without the times, origins and hashes that differ between two clusters. */
+/** Without the times, origins and hashes that differ between two clusters, and the sizes that lists have since 1.0.0. */
 export const comparable = (text) =>
   text
+    .replace(/("ts":\d+),"size":\d+/g, '$1')
     .replace(/~\w{8}/g, '~ORIGIN')
     .replace(/"(ts|version|token_expires_in_s)":("\w+"|\d+)/g, '"$1":0')
     .replace(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?/g, (time) => (time.startsWith('22') || time.startsWith('2020') ? time : 'TIME'));

@@ -22,6 +22,7 @@ const otherRoom = correction('the call went to the room whose name ends before t
 const wrongUnit = correction('seconds and milliseconds were taken for microseconds', isRefused);
 const quotedTag = correction('0.4.0 did not recognize an ETag in further quotes, unlike 0.3.0', ({ status }) => status === 304);
 const readCondition = correction('a read ignored its condition', ({ status, error }) => status === 304 || /^412 /.test(error));
+const otherPage = correction('a read that asked for another page got the first one', isRefused);
 const recipient = correction('a signal for some clients reached all', ({ received, error }) => /not a list/.test(error) || received.length === 0);
 
 // ---- extras ------------------------------------------------------------------------------------------------------------
@@ -43,7 +44,7 @@ const QUERIES = [
   Array.from({ length: 150 }, (_, i) => `x${i}=1`).join('&'),
   'a=b#fragment',
 ];
-const READ_QUERIES = [...QUERIES, 'limit=100&page=1&offset=0', 'channel=other&user=ann&until=1898761600000000', 'dry_run=1&ttl=60'];
+const READ_QUERIES = [...QUERIES, 'limit=100&page=1&offset=0', 'channel=other&user=ann&until=8898761600000000', 'dry_run=1&ttl=60'];
 const WRITE_QUERIES = [...QUERIES, ...trialRun('dry_run=1', 'dryRun', 'validate-only=true'), ...condition('if_version=3')];
 const STORE_QUERIES = [...WRITE_QUERIES, 'user=ann&channel=other&limit=1', ...lifetime('ttl=60')];
 const DELETE_QUERIES = [...WRITE_QUERIES, 'dry_run=FALSE&soft=None&permanent=true', ...permanence('permanent=false'),
@@ -122,6 +123,7 @@ const ROUTES = [
         .map((query) => `/channels/fixed/strokes?${query}`),
       '/channels/%66ixed/strokes',
       ...wrongUnit('/channels/fixed/strokes?since=1798761600', '/channels/fixed/strokes?since=1798761600000'),
+      ...otherPage(...['offset=2', 'page=2', 'until=1500000000000000'].map((query) => `/channels/fixed/strokes?${query}`)),
     ],
     ...READ,
   },
@@ -200,6 +202,15 @@ const ROUTES = [
     ...READ,
     shown: (text) => JSON.parse(text).node,
   },
+  {
+    method: 'GET',
+    target: ['', '&last=2', '&since=0', '&cursor=%7B%7D', '&live=1'].map((start) => `/channels/fixed/events?once=1&wait=0${start}`),
+    query: QUERIES,
+    headers: [...HEADERS, { 'last-event-id': '{}' }, { 'last-event-id': '' }],
+    shown: (text) => comparable(text).split('\n').filter((line) => /^(data|id):/.test(line)),
+  },
+  { method: 'GET', target: ['/access', '/access?channel=open_1', '/access?room=fixed'], query: QUERIES, headers: HEADERS },
+  { method: 'GET', target: ['/welcome'], query: QUERIES, headers: HEADERS, shown: (text) => ({ ...JSON.parse(text), client: '' }) },
   { method: 'GET', target: ['/healthz', '/readyz'], ...READ },
   { method: 'GET', target: ['/metrics'], ...READ, shown: nothing },
   { method: 'GET', target: ['/verify'], ...READ, shown: nothing },

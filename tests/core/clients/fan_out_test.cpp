@@ -26,8 +26,11 @@ class FanOutTest : public ::testing::Test {
     }
   }
 
-  static StrokePtr stroke(std::size_t bytes = 1) {
+  /// The next one of a peer.
+  StrokePtr stroke(std::size_t bytes = 1) {
     Stroke made;
+    made.origin = origin_log_.origin();
+    made.seq = ++last_seq_;
     made.data.resize(bytes);
     return std::make_shared<const Stroke>(std::move(made));
   }
@@ -37,7 +40,7 @@ class FanOutTest : public ::testing::Test {
 
   void deliver(const Strokes& strokes) {
     for (const StrokePtr& one : strokes)
-      fan_out_.deliver(log_, one);
+      fan_out_.deliver(log_, origin_log_, one);
   }
   /// Ends the turn, in which the channel must have got strokes.
   std::vector<FanOut::Stopped> flush() {
@@ -54,9 +57,33 @@ class FanOutTest : public ::testing::Test {
   WitnessedTime witnessed_{turn_, {}};
   ChannelLogs logs_{turn_, cluster_, deleted_, witnessed_, "ws1~aaaaaaaa", Durability::sync, CoreLimits()};
   ChannelLog& log_ = logs_.wake("drawing_1", Urgency::urgent);
+  OriginLog& origin_log_ = log_.of("ws2~aaaaaaaa");
+  Seq last_seq_ = 0;
   Connections connections_{kUnsentBytesMax};
-  FanOut fan_out_{turn_, logs_, connections_};
+  const RemovalIndex removals_{logs_};
+  FanOut fan_out_{turn_, logs_, connections_, removals_};
 };
+
+TEST_F(FanOutTest, APlainStreamGetsTheStrokesOfATurnInTheOrderOfPainting) {
+  const ConnId conn = conn_as(ConnKind::plain, 9);
+  connections_.open({conn, "reader"});
+  fan_out_.add(conn, log_);
+  fan_out_.follow(conn, log_);
+  const auto arrives = [this](const Origin& origin, Seq seq, TimeUs ts) {
+    fan_out_.deliver(log_, log_.of(origin),
+                     std::make_shared<const Stroke>(Stroke{log_.name, origin, seq, ts, "ann", ts, "1"}));
+  };
+  arrives("ws3~aaaaaaaa", 1, 10);
+  arrives("ws3~aaaaaaaa", 2, 30);
+  arrives("ws3~aaaaaaaa", 3, 5);  // a false time
+  arrives("ws4~aaaaaaaa", 1, 20);
+  arrives("ws4~aaaaaaaa", 2, 40);
+  flush();
+  std::vector<TimeUs> times;
+  for (const DeliverPlain::Event& event : std::get<DeliverPlain>(effects_.back()).events)
+    times.push_back(event.entry->ts);
+  EXPECT_THAT(times, ElementsAre(10, 20, 30, 5, 40));
+}
 
 TEST_F(FanOutTest, TheStrokesOfATurnAreOneFrameForAllThatFollow) {
   fan_out_.follow(3, log_);

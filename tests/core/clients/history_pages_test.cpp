@@ -172,6 +172,15 @@ TEST_F(HistoryPagesTest, APageEndsWhereAnAnswerEnds) {
   EXPECT_EQ(pages_.front().cursor, Cursor(Cursor::Map{{kA, 5}}));
 }
 
+TEST_F(HistoryPagesTest, AnAnswerThatEndsBeforeThePageLeavesItIncomplete) {
+  const auto question = ask({gap(kB, 1, 10)});
+  ASSERT_TRUE(question);
+  answer(*question, {{kA, 2}}, true);
+  ASSERT_EQ(pages_.size(), 1U);
+  EXPECT_EQ(text(pages_.front()), "b1-10");
+  EXPECT_NE(pages_.front().cursor.at("~lacks"), 0U);
+}
+
 TEST_F(HistoryPagesTest, WithoutAnAnswerTheHistoryIsNotComplete) {
   ASSERT_TRUE(ask({gap(kA, 1, 10)}, true));
   tick(900);
@@ -199,12 +208,12 @@ TEST_F(HistoryPagesTest, WithoutAnAnswerTheHistoryIsNotComplete) {
   EXPECT_FALSE(pages_.front().complete);
 }
 
-TEST_F(HistoryPagesTest, APeerIsAnsweredFromTheHistoryAlone) {
+TEST_F(HistoryPagesTest, AHomeAnswersAPeerFromItsHistoryAndItsLog) {
   reads_.clear();
   turn({frame_of("ws1", {HistoryPull{77, kDrawing, Cursor(Cursor::Map{{kA, 1}, {kB, kNumberMax}})}})});
   ASSERT_EQ(reads_.size(), 1U);
   EXPECT_EQ(reads_.front().channel, kDrawing);
-  EXPECT_EQ(reads_.front().removed, Read::Removed::alone);
+  EXPECT_EQ(reads_.front().removed, Read::Removed::in_place);
   ReadDone done;
   done.ticket = reads_.front().ticket;
   done.strokes = {stroke(kDrawing, kA, 2), stroke(kDrawing, kA, 3), stroke(kDrawing, kA, 7)};

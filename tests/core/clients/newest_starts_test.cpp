@@ -2,7 +2,9 @@
 // tests/store/common/newest_strokes_test.cpp compares the search with the protocol's rules.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +29,17 @@ constexpr Seq kMillion = 1'000'000;
 
 StartAt newest(std::uint32_t count) {
   return {StartAt::Kind::last, {}, 0, count};
+}
+
+RangeSet erasing(Seq seq) {
+  return RangeSet({{kOld, {{seq, seq}}}});
+}
+
+/// Readers get a gap in place of such a stroke at once.
+RangeSet outdating(Seq seq) {
+  RangeSet removes = erasing(seq);
+  core::add_marked(removes, core::kOutdated);
+  return removes;
 }
 
 /// A single node. Its store makes up the strokes of earlier processes, and counts the records that it reads.
@@ -60,6 +73,8 @@ class NewestStartsTest : public testing::Test {
       subscribed_.push_back(answer);
     for (const HistoryPage& page : all<HistoryPage>(effects))
       pages_.push_back(page);
+    for (const SendLive& live : all<SendLive>(effects))
+      lives_.push_back(live);
     for (const DeliverStrokes& deliver : all<DeliverStrokes>(effects)) {
       for (const ConnId conn : *deliver.to) {
         got_[conn].insert(got_[conn].end(), deliver.strokes.begin(), deliver.strokes.end());
@@ -106,6 +121,21 @@ class NewestStartsTest : public testing::Test {
     return places;
   }
 
+  /// The store answers the oldest open read.
+  void answer_read() {
+    ASSERT_FALSE(reads_.empty());
+    const Read read = reads_.front();
+    reads_.pop_front();
+    turn({reader_.read(read)});
+  }
+  /// The number of strokes that the first connection paints at that `live`.
+  std::size_t painted_at(const SendLive& live) {
+    Strokes before;
+    std::copy_if(got_[1].begin(), got_[1].end(), std::back_inserter(before),
+                 [&live](const StrokePtr& entry) { return entry->seq <= live.cursor.at(entry->origin); });
+    return painting::drawing(before).size();
+  }
+
   ReadDone read_stored(const Read& read) {
     ReadDone done{read.ticket, {}, false, {}, read.after, forgotten_};
     store::Page page(read, done);
@@ -141,6 +171,7 @@ class NewestStartsTest : public testing::Test {
   std::vector<Append> appends_;
   std::vector<SendSubscribed> subscribed_;
   std::vector<HistoryPage> pages_;
+  std::vector<SendLive> lives_;
   std::map<ConnId, Strokes> got_;
 };
 
@@ -259,6 +290,88 @@ TEST_F(NewestStartsTest, ADamagedRecordIsAwaitedAndThenTheReaderStartsAtTheFirst
   run(2000);
   ASSERT_EQ(pages_.size(), 1U);
   EXPECT_EQ(pages_[0].strokes.at(0)->seq, 1U);
+}
+
+// ---- between the count and the delivery -----------------------------------------------------------------------------
+
+TEST_F(NewestStartsTest, ARemovalAfterTheCountFollowsLive) {
+  start_with({kOld});
+  subscribe(1, 3);
+  publish("", erasing(kMillion));
+  run(200);
+  ASSERT_EQ(lives_.size(), 1U);
+  EXPECT_TRUE(lives_[0].complete);
+  EXPECT_EQ(painted_at(lives_[0]), 3U);
+  EXPECT_EQ(painting::drawing(got_[1]).size(), 2U);
+}
+
+TEST_F(NewestStartsTest, LaterStrokesOfAnotherOriginDoNotBlockTheReplay) {
+  start_with({kOld});
+  subscribe(1, 3);
+  for (int stroke = 0; stroke < 3; ++stroke)
+    publish('"' + std::string(20'000, 'x') + '"');
+  run(200);
+  EXPECT_EQ(painted_at(lives_.at(0)), 3U);
+  EXPECT_EQ(got_[1].size(), 6U);
+}
+
+TEST_F(NewestStartsTest, ACountedStrokeThatBecomesAGapMakesTheFirstLiveIncomplete) {
+  start_with({kOld});
+  subscribe(1, 3);
+  answer_read();
+  publish("", outdating(kMillion));
+  run(200);
+  ASSERT_EQ(lives_.size(), 2U);
+  EXPECT_EQ(painted_at(lives_[0]), 2U);
+  EXPECT_FALSE(lives_[0].complete);
+  EXPECT_TRUE(lives_[1].complete);
+}
+
+TEST_F(NewestStartsTest, TheNewVersionOfAShapeThatBecomesAGapComesBeforeLive) {
+  start_with({kOld});
+  subscribe(1, 3);
+  answer_read();
+  RangeSet replaced = outdating(kMillion);
+  replaced.add("shape~replaced", {1, 1});
+  publish("1", replaced);
+  run(200);
+  ASSERT_EQ(lives_.size(), 1U);
+  EXPECT_TRUE(lives_[0].complete);
+  EXPECT_EQ(painted_at(lives_[0]), 3U);
+}
+
+TEST_F(NewestStartsTest, APageIsSearchedAgainAfterARemoval) {
+  start_with({kOld});
+  Seq newest_seq = kMillion;
+  for (const auto removal_of : {erasing, outdating}) {
+    turn({HistoryRequest{1, kChat, newest(3)}});
+    publish("", removal_of(newest_seq--));
+    run(200);
+    EXPECT_TRUE(pages_.back().complete);
+    EXPECT_EQ(painting::drawing(pages_.back().strokes).size(), 3U);
+  }
+  EXPECT_EQ(pages_.size(), 2U);
+}
+
+TEST_F(NewestStartsTest, APageGetsSpareStrokesWhileSomebodyKeepsErasing) {
+  start_with({kOld});
+  turn({HistoryRequest{1, kChat, newest(10)}});
+  for (Seq seq = kMillion; pages_.empty() && !reads_.empty(); --seq) {
+    publish("", erasing(seq));
+    answer_read();
+  }
+  EXPECT_TRUE(pages_.at(0).complete);
+  EXPECT_GE(painting::drawing(pages_[0].strokes).size(), 10U);
+}
+
+TEST_F(NewestStartsTest, APageIsIncompleteIfErasingOutrunsEverySearch) {
+  start_with({kOld});
+  turn({HistoryRequest{1, kChat, newest(1)}});
+  for (Seq seq = kMillion; pages_.empty() && !reads_.empty(); seq -= 50) {
+    publish("", RangeSet({{kOld, {{seq - 49, seq}}}}));
+    answer_read();
+  }
+  EXPECT_FALSE(pages_.at(0).complete);
 }
 
 // ---- history pages --------------------------------------------------------------------------------------------------

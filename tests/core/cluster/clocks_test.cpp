@@ -54,6 +54,33 @@ TEST_F(WrongClockTest, AClockCountsAsLongAsItsProcessIsThePeer) {
   EXPECT_FALSE(clocks.is_wrong());
 }
 
+/// "you" is 2 s ahead at its heartbeat.
+struct EarliestTimeTest : WrongClockTest {
+  static constexpr TimeUs kHeardUs = kWallUs + 2'000'000;
+  static constexpr TimeUs kYearUs = TimeUs{365} * 86'400 * 1'000'000;
+
+  EarliestTimeTest() {
+    clocks.note_time(you, kHeardUs);
+  }
+};
+
+TEST_F(EarliestTimeTest, ItFollowsThePeersClockWhateverOursIsSetTo) {
+  for (const TimeUs ours : {kWallUs + 300'000, kWallUs + kYearUs, kWallUs + 30'000'000, TimeUs{1}}) {
+    turn.begin(Now{1300, ours}, effects);
+    EXPECT_EQ(clocks.earliest_time(you), kHeardUs + 299'000) << ours;
+  }
+}
+
+TEST_F(EarliestTimeTest, AClockThatIsFarAheadCountsAsAMinuteAhead) {
+  clocks.note_time(you, kWallUs + kYearUs);
+  EXPECT_EQ(clocks.earliest_time(you), kWallUs + 59'999'000);
+}
+
+TEST_F(EarliestTimeTest, OurClockCountsForAProcessThatHasSentNoHeartbeat) {
+  answer(you, "bbbbbbbb");
+  EXPECT_EQ(clocks.earliest_time(you), kWallUs - 1000);
+}
+
 TEST_F(WrongClockTest, AClockDoesNotCountWhileItsPeerIsDown) {
   EXPECT_TRUE(clocks.is_wrong());
   turn.begin(Now{1000 + kDownMs, kWallUs}, effects);

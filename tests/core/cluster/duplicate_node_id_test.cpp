@@ -265,7 +265,8 @@ TEST_F(DuplicateNodeId, TheOneAtTheAddressCountsAndTheOtherIsReportedAndTakesNoC
                                           " and ignores epoch " + second.epoch + " at 10.0.0.9. Stop one of the two"));
   }
   EXPECT_EQ(second.status().superseded_by, first.epoch);
-  EXPECT_THAT(second.status().not_ready_reasons, ElementsAre(HasSubstr("superseded: another process runs as ws1")));
+  EXPECT_THAT(texts_of(second.status().not_ready_reasons),
+              ElementsAre(HasSubstr("superseded: another process runs as ws1")));
   run(30'000);
   EXPECT_TRUE(first.status().ready);
   EXPECT_FALSE(first.superseded());

@@ -5,13 +5,15 @@
 
 #include <vector>
 
+#include "inkmesh/problem_codes.h"
+
 namespace inkmesh::core::role_test {
 namespace {
 
 struct Row {
   const char* what;
   RoleFacts facts;
-  const char* excluded;  ///< the reason up to its colon
+  const char* excluded;  ///< the reason's code
   bool serves_readers;
   bool acknowledges;
 };
@@ -31,17 +33,17 @@ TEST(Role, FollowsTheTable) {
       {"a leaving node runs twice", {"", false, 3, true, false, false, 0, 0, 0, 0, "a"}, "superseded", false, true},
       {"one peer has a foreign store", {"", false, 3, false, false, false, 1, 1}, "", true, true},
       {"one of two stores is foreign", {"", false, 2, false, false, false, 0, 1}, "", true, true},
-      {"this store is foreign", {"", false, 3, false, false, false, 0, 2}, "other cluster", false, false},
+      {"this store is foreign", {"", false, 3, false, false, false, 0, 2}, "other_cluster", false, false},
       {"one peer has a wrong file", {"", false, 3, false, false, false, 1, 0, 1}, "", true, true},
-      {"the only peer in reach refuses", {"", false, 3, false, false, false, 0, 0, 1}, "keys", false, false},
-      {"two of four were given up", {"", false, 4, false, false, false, 1, 0, 2}, "keys", false, false},
-      {"new nodes start too early", {"", true, 5, false, false, false, 3, 0, 1}, "keys", false, false},
+      {"the only peer in reach refuses", {"", false, 3, false, false, false, 0, 0, 1}, "keys_refused", false, false},
+      {"two of four were given up", {"", false, 4, false, false, false, 1, 0, 2}, "keys_refused", false, false},
+      {"new nodes start too early", {"", true, 5, false, false, false, 3, 0, 1}, "keys_refused", false, false},
       {"a stranger is at one address", {"", true, 2, false, false, false, 0, 0, 0, 1}, "", true, true},
-      {"the others have new keys", {"", false, 4, false, false, false, 0, 0, 0, 3}, "keys", false, false},
+      {"the others have new keys", {"", false, 4, false, false, false, 0, 0, 0, 3}, "keys_refused", false, false},
   };
   for (const Row& row : rows) {
     const Role role = role_of(row.facts);
-    EXPECT_EQ(role.excluded.substr(0, role.excluded.find(':')), row.excluded) << row.what;
+    EXPECT_EQ(role.excluded ? name_of(role.excluded->code) : "", row.excluded) << row.what;
     EXPECT_EQ(!role.is_shut_out, row.serves_readers) << row.what;
     EXPECT_EQ(role.acknowledges, row.acknowledges) << row.what;
   }

@@ -164,7 +164,7 @@ TEST_F(ChannelsAtRest, WithoutMemoryAFloodOfNewDrawingsIsRefusedBeforePeopleWhoD
   turn({Subscribe{1, 1, "open", {}}, FreeMemory{0}});
   EXPECT_TRUE(is_taken("new1")) << "eviction keeps up";
   turn({FreeMemory{std::uint64_t{1} << 30}});
-  const AskIndex slow = flood_slow_store(3000);
+  const AskIndex slow = flood_slow_store(33'000);
   EXPECT_TRUE(is_taken("new2")) << "there is memory";
   turn({FreeMemory{0}});
   EXPECT_FALSE(is_taken("new3"));
@@ -174,6 +174,19 @@ TEST_F(ChannelsAtRest, WithoutMemoryAFloodOfNewDrawingsIsRefusedBeforePeopleWhoD
   turn({IndexAnswered{slow.ticket, PutToRestDone{true}}});
   run(3000);
   EXPECT_TRUE(is_taken("new3"));
+}
+
+TEST_F(ChannelsAtRest, LongBeforeThatItsSenderIsSlowed) {
+  start({"me"});
+  const AskIndex slow = flood_slow_store(3000);
+  EXPECT_FALSE(core_->has_backlog()) << "there is memory";
+  turn({FreeMemory{0}});
+  EXPECT_TRUE(core_->has_backlog());
+  EXPECT_TRUE(draw(1));
+  core_->is_slow = false;
+  turn({IndexAnswered{slow.ticket, PutToRestDone{true}}});
+  run(3000);
+  EXPECT_FALSE(core_->has_backlog());
 }
 
 TEST_F(ChannelsAtRest, OpenDrawingsDoNotCrowdOutOthers) {

@@ -23,6 +23,7 @@ class ManyOrigins : public testing::Test {
     CoreSettings settings = two_nodes();
     settings.nodes = {"me"};
     settings.replicas = settings.ack = 1;
+    settings.keep = {KeepRule{"drawing", /*days=*/30}};
     return settings;
   }
   static std::vector<StoredHead> heads() {

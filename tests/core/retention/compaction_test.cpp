@@ -608,28 +608,7 @@ TEST_F(CompactionTest, ASmallLimitOfStrokesIsKeptToo) {
 
 // ---- removals that a node accepts -----------------------------------------------------------------------------------
 
-TEST_F(CompactionTest, ARemovalOfStrokesFarAheadIsRefused) {
-  start({"me", "ws1"}, {{kDrawing, kOther, 50, 7, 1}});
-  for (const RangeSet::Entries& far : {RangeSet::Entries{{kOther, {{1, 1051}}}},
-                                       {{kOther, {{1, kNumberMax}}}},
-                                       {{"ws8~cccccccc", {{1001, 1001}}}},
-                                       {{kOther, {{1, 1}}}, {"ws8~cccccccc", {{5, 1001}}}}}) {
-    const Effects effects = turn({removal(1, far)});
-    EXPECT_FALSE(first<Append>(effects));
-    const auto error = first<SendError>(effects);
-    ASSERT_TRUE(error);
-    EXPECT_EQ(error->code, ErrorCode::unavailable);
-    EXPECT_GT(error->retry_ms, 0U);
-  }
-  EXPECT_TRUE(first<Append>(turn({removal(1, {{kOther, {{1, 1050}}}, {"ws8~cccccccc", {{1000, 1000}}}})})));
-}
-
-TEST_F(CompactionTest, ARemovalMayBeFarAheadOfAProcessThatHasEnded) {
-  start({"me", "ws1"}, {{kDrawing, kOther, 50, 7, 1}});
-  run(200);
-  EXPECT_FALSE(first<Append>(turn({removal(1, {{"ws1~aaaaaaaa", {{1, 5000}}}})})));
-  EXPECT_TRUE(first<Append>(turn({removal(2, {{kOther, {{1, 5000}}}})})));
-}
+// tests/sim/unproven_removals_test.cpp has the removals of strokes that a node lacks.
 
 TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
   start({"me"});
@@ -647,10 +626,13 @@ TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
     const auto error = first<SendError>(turn({removal(++op, std::move(removes))}));
     return error ? std::optional(error->code) : std::nullopt;
   };
-  EXPECT_EQ(first_error({{"cccccccc~expunged", {{1, 6001}}}}), ErrorCode::unavailable);
+  const auto is_stored = [&](RangeSet::Entries removes) {
+    return first<Append>(turn({removal(++op, std::move(removes))})).has_value();
+  };
   EXPECT_EQ(first_error({{"bbbbbbbb~expunged", {{1, 1}}}}), ErrorCode::bad_message) << "nobody has drawn it yet";
-  EXPECT_FALSE(first_error({{kOther, {{1, 5000}}}, {"cccccccc~expunged", {{1, 5000}}}}));
-  EXPECT_FALSE(first_error({{kOther, {{4000, 4000}}}, {"cccccccc-4000~replaced", {{1, 1}}}}));
+  EXPECT_EQ(first_error({{"ws1~bbbbbbbb", {{1, 1}}}}), ErrorCode::bad_message) << "the node id does not matter";
+  EXPECT_TRUE(is_stored({{kOther, {{1, 5000}}}, {"cccccccc~expunged", {{1, 5000}}}}));
+  EXPECT_TRUE(is_stored({{kOther, {{4000, 4000}}}, {"cccccccc-4000~replaced", {{1, 1}}}}));
 }
 
 TEST_F(CompactionTest, ARepeatedPublishOfARemovedStrokeIsAnsweredWithRemoved) {

@@ -47,7 +47,6 @@ TEST(RemovalNotices, ANoticeThatTheStoreRefusesIsWrittenAgain) {
   EXPECT_EQ(again.front().items.front().stroke->data, core::notice_data({channel_hash(channel)}));
   nodes.turn({Committed{again.front().ticket}});
   EXPECT_TRUE(notices_in(nodes, 12'000).empty());
-  EXPECT_TRUE(nodes.take<Expunged>("ws2").empty()) << "it reads the notice";
 }
 
 TEST(RemovalNotices, AFullNoticeIsFollowedAtOnce) {
@@ -67,20 +66,6 @@ TEST(RemovalNotices, AFullNoticeIsFollowedAtOnce) {
   }
 }
 
-TEST(RemovalNotices, ANodeOfTheLastReleaseGetsAMessageWhenItIsUp) {
-  ThreeNodes nodes;
-  nodes.capabilities = 127;
-  nodes.run(1500);
-  nodes.up = {"ws1"};
-  nodes.run(3000);
-  commit_removal(nodes, nodes.channel_of({"me", "ws1"}), 1, "aaaaaaaa~expunged");
-  nodes.run(200);
-  nodes.up = {"ws1", "ws2"};
-  nodes.run(1000);
-  EXPECT_EQ(nodes.take<Expunged>("ws2").size(), 1U);
-  EXPECT_TRUE(nodes.take<Expunged>("ws1").empty()) << "a home has the removal";
-}
-
 /// The drawings that the node has pulled since the last call.
 std::set<Channel> pulled_by(ThreeNodes& nodes) {
   std::set<Channel> pulled;
@@ -91,14 +76,17 @@ std::set<Channel> pulled_by(ThreeNodes& nodes) {
   return pulled;
 }
 
-TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUpAfterAMessage) {
+TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUpAfterANotice) {
   const Channel held = ThreeNodes().channel_of({"ws1", "ws2"});
   const Channel other = ThreeNodes().channel_of({"ws2", "ws1"});
   ThreeNodes nodes({{held, kOrigin, 1, 7, 1000}});
   nodes.run(4500);
-  for (const Channel& channel : {held, other})
-    nodes.turn({frame_of("ws1", {Expunged{channel}})});
-  nodes.run(300);
+  const std::string data = core::notice_data({channel_hash(held), channel_hash(other)});
+  const StrokePtr notice = commit(nodes, {kDeletionsChannel, kOrigin, 1, 1000, kOrigin, 1, data});
+  const auto read = first<Read>(nodes.run(100));
+  ASSERT_TRUE(read);
+  nodes.turn({ReadDone{read->ticket, {notice}, false, {}}});
+  nodes.run(1500);
   EXPECT_EQ(pulled_by(nodes), std::set<Channel>{held});
 }
 

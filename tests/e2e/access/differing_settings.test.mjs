@@ -67,7 +67,7 @@ function reports(kind, expected, signer = issuer) {
     balancer.count = 0;
     const { code, stdout } = await run(inkmesh, ['status', balancer.http, '--check', '--json', '--token', signer.token({ '*': 'admin' })]);
     const { problems, notes, unknown } = JSON.parse(stdout);
-    const differences = [...problems, ...notes.filter((note) => note.includes('differs'))];
+    const differences = [...problems, ...notes.filter((note) => /differs? between nodes/.test(note))];
     assert.deepEqual([code, unknown, differences.length], [kind === 'problem' ? 4 : 0, [], expected ? 1 : 0], [...differences, ...unknown].join('\n'));
     if (expected) assert.match(differences[0], expected);
     return stdout;
@@ -116,7 +116,18 @@ it('an address that leads only to the odd node names it, and shows no fingerprin
   assert.deepEqual(Object.keys(await odd.status()), ['node', 'epoch', 'nodes']);
 });
 
-it('each step of a key rotation passes, with a note until all nodes have taken it', async () => {
+it('a node that lacks the new key of another node is named in a note', async () => {
+  const [first] = cluster.nodes;
+  await apply(cluster.nodes, {});
+  first.settings.key = `[${cluster.keyOf(first.id)}, ${cluster.keyOf('next')}]`;
+  await apply(cluster.others(odd), {});
+  await reports('note', /^The listed keys of the node ws1 differ .*ws3 has \w+; ws1, ws2 have \w+\)/);
+  await apply([odd], {});
+  await reports();
+});
+
+it('each step of a key rotation is a note for --check, and --wait ends when all nodes have taken it', async () => {
+  const wait = (seconds, signer) => run(inkmesh, ['status', balancer.http, '--wait', seconds, '--token', signer.token({ '*': 'admin' })]);
   const next = await Issuer.create(cluster.folder, 'k2');
   await apply([odd], keys(issuer.yaml));
   for (const [step, unfinished, signer] of [
@@ -125,7 +136,11 @@ it('each step of a key rotation passes, with a note until all nodes have taken i
   ]) {
     await apply(cluster.others(odd), step);
     await reports('note', unfinished, signer);
+    const early = await wait('0', signer);
+    assert.equal(early.code, 4, early.stdout);
+    assert.match(early.stdout, unfinished);
     await apply([odd], step);
+    assert.equal((await wait('60', signer)).code, 0);
     await reports(undefined, undefined, signer);
   }
 });

@@ -1,4 +1,4 @@
-// Invitations, links and a proxy's user header on three real nodes. tests/node/http/sign_in_routes_test.cpp has the same with clocks that
+// Invitations, links and a proxy's user header on three real nodes. tests/services/tokens/sign_in_routes_test.cpp has the same with clocks that
 // differ, news that comes late, and years that pass.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -69,6 +69,27 @@ it('a reset closes the connections of one link at all nodes, and of no other', a
   leave(...writers);
   await Promise.all(others.map((wire) => wire.close()));
   assert.match(await ws2.log(), /a link was reset.*maths.*write.*Ms Lee/);
+});
+
+it('a guest cannot remove what the teacher draws after she has reset his link', async () => {
+  const { token, prefix } = await invite(cluster, 'Ms Lee');
+  const channel = `drawing_${prefix}history`;
+  const draw = (op) => post(`${ws1.http}/channels/${channel}/strokes`, token, { client: 'teacher', op, data: op });
+  const { origin } = await draw(1);
+  const link = await makeLink(ws1, token, { channel, right: 'write' });
+  const removes = { [origin]: [[2, 1_000]], [`${origin.split('~')[1]}~expunged`]: [[2, 1_000]] };
+  for (const node of [ws2, ws3]) await post(`${node.http}/channels/${channel}/strokes`, link, { client: node.id, op: 1, removes });
+  await makeLink(ws1, token, { channel, right: 'write', reset: true });
+  for (const op of [2, 3]) await draw(op);
+  for (const node of cluster.nodes) {
+    const read = async () => JSON.parse((await request(node, 'GET', `/channels/${channel}/strokes`, { token })).text);
+    const { strokes } = await until('a complete history', async () => {
+      const page = await read();
+      return page.complete && page;
+    });
+    assert.deepEqual(strokes.flatMap(({ data }) => data ?? []), [1, 2, 3]);
+    assert.deepEqual(strokes.filter(({ removes: named }) => named).map(({ removes: named }) => named[origin]), [undefined, undefined]);
+  }
 });
 
 it('revoking a person ends her devices and links, also at a node that was down, and a new invitation has her boards', async () => {

@@ -3,34 +3,38 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { EventSource } from 'eventsource';
 import { launch } from '../support/browser.mjs';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
-import { entriesOf } from '../support/events.mjs';
 import { Child, run, until } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
-import { completeHistory } from '../support/waits.mjs';
+import { completeHistory, eventually } from '../support/waits.mjs';
 import { PYTHON, mockServer } from './libraries.mjs';
 
 const ENV = { no_proxy: '127.0.0.1', PYTHONUNBUFFERED: '1' };
 
-let cluster, blocks;
+let cluster, blocks, browser;
 before(async () => {
   const prepare = async (created) => {
     await requireTokens(created);
-    created.settings.auth.anonymous = '{chat: write}';
+    created.settings.auth.anonymous = '{chat: write, short: write}';
   };
   cluster = await Cluster.start({ prepare });
   const page = await readFile(path.join(projectRoot, 'docs/apps/events.md'), 'utf8');
   const local = page.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => cluster.nodes[node - 1].http);
   blocks = {};
   for (const [, language, code] of local.matchAll(/^```(\w+)\n(.*?)^```/gms)) (blocks[language] ??= []).push(code);
-  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['6 sh', '1 text', '1 js', '2 python']);
+  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['1 html', '11 sh', '2 text', '2 js', '2 python']);
+  browser = await launch();
 });
-after(() => cluster.stop());
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
 
-function start(test, command) {
-  const child = new Child('sh', ['-c', `exec ${command}`], { cwd: cluster.folder, env: ENV });
+function start(test, code) {
+  const child = new Child('sh', ['-c', `exec ${code}`], { cwd: cluster.folder, env: ENV });
   test.after(() => child.stop('SIGKILL'));
   return child;
 }
@@ -45,31 +49,64 @@ function call(node, method, target, body) {
 
 let ops = 0;
 const publish = (node, data) => call(node, 'POST', '/channels/chat/strokes', { client: 'bob', op: ++ops, data, retry: true });
-const dataOf = (messages) => messages.flatMap(entriesOf).map(({ data }) => data);
-/** The messages in the whole lines of an output. */
-const messagesIn = (output) => [...output.matchAll(/^(?:data: )?(\{.*)\n/gm)].map(([, json]) => JSON.parse(json));
+/** The strokes in the output of a plain stream. */
+const strokesIn = (output) => [...output.matchAll(/^(event: .*\n)?data: (.*)\n/gm)].filter(([, name]) => !name).map(([, , data]) => data);
+/** The only shell command that has this text. */
+function command(part) {
+  const found = blocks.sh.filter((code) => code.includes(part));
+  assert.equal(found.length, 1, part);
+  return found[0];
+}
 
-it('curl follows, resumes at another node, and polls', async (test) => {
-  const [follow, hello, resume, , poll, newest] = blocks.sh;
-  const following = start(test, follow);
-  await until('curl is live', () => following.stdout.includes('"complete":true'));
-  const { origin, ts } = JSON.parse((await run('sh', ['-c', hello], { env: ENV })).stdout);
+async function outputOf(code, env = {}) {
+  const done = await run('sh', ['-c', code], { env: { ...ENV, ...env } });
+  assert.equal(done.code, 0, done.stderr);
+  return done.stdout;
+}
+
+it('curl follows, resumes at another node, polls, scrolls back, retries and signals', async (test) => {
+  const following = start(test, command("events?plain=1'\n"));
+  const full = start(test, command('/events\n'));
+  await until('curl is live', () => [following, full].every(({ stdout }) => stdout.includes('"complete":true')));
+  const { origin, ts } = JSON.parse(await outputOf(command('"Hello"')));
   const real = (text) => text.replaceAll('ws2~h80c3jzt', origin).replace('1795500186979104', ts);
-  // With tokens, a client's name gets a suffix. A busy machine can add comments, and a `live` that is not complete.
-  const usual = (text) => text.replace(/^retry: \d+/m, 'retry').replace(/"ann\w+"/, '"ann"')
-    .replace(/^(:|data: .*"complete":false\}\nid: .*)\n\n/gm, '').trim();
-  await until('curl has the stroke', () => following.stdout.includes(`id: {"${origin}":1}\n\n`));
+  // A busy machine can add comments, and a `live` that is not complete.
+  const usual = (text) => text.replace(/^retry: \d+/m, 'retry').replace(/"client":"[^"]+","op":\d+/, 'author')
+    .replace(/^(:|(event: live\n)?data: .*"complete":false\}\nid: .*\n)\n/gm, '').trim();
+  await until('curl has the stroke', () => [following, full].every(({ stdout }) => stdout.includes(`id: {"${origin}":1}\n\n`)));
   assert.equal(usual(following.stdout), usual(real(blocks.text[0])));
+  assert.equal(usual(full.stdout).split('\n\n').at(-1), usual(real(blocks.text[1])));
 
-  await publish(cluster.nodes[0], 'Missed');
-  await completeHistory(cluster.nodes[2], 'chat');
-  const resumed = start(test, real(resume));
+  const { seq } = JSON.parse(await outputOf(command('Idempotency-Key')));
+  const repeated = JSON.parse(await outputOf(command('Idempotency-Key')));
+  assert.deepEqual([repeated.seq, repeated.duplicate], [seq, true]);
+  for (const node of cluster.nodes) await until(`${node.id} has both strokes`, async () => (await completeHistory(node, 'chat')).strokes.length === 2);
+  const resumed = start(test, real(command("plain=1' -H 'Last-Event-ID")));
   await until('curl has resumed', () => resumed.stdout.includes('"complete":true'));
-  assert.deepEqual(dataOf(messagesIn(resumed.stdout)), ['Missed']);
-  for (const command of [poll, newest]) {
-    const { code, stdout } = await run('sh', ['-c', real(command)], { env: ENV });
-    assert.deepEqual([code, dataOf(messagesIn(stdout))], [0, ['Missed']], command);
+  assert.deepEqual(strokesIn(resumed.stdout), ['Only once']);
+  for (const part of ["once=1'", 'wait=0']) assert.deepEqual(strokesIn(await outputOf(real(command(part)))), ['Only once'], part);
+
+  const newest = JSON.parse(await outputOf(command('strokes?last=50&plain=1').replace('last=50', 'last=1')));
+  const older = JSON.parse(await outputOf(command('$BEFORE'), { BEFORE: newest.before }));
+  assert.deepEqual([[...older.strokes, ...newest.strokes].map(({ data }) => data), older.before], [['Hello', 'Only once'], null]);
+
+  await until('curl has a signal', async () => await outputOf(command('/signals')) && /^event: signal\ndata: .*"Ann is typing"/m.test(following.stdout));
+});
+
+it('the chat in ten lines shows text as text', async (test) => {
+  assert.equal(blocks.html[0].trim().split('\n').length, 10);
+  const file = path.join(cluster.folder, 'chat.html');
+  await writeFile(file, blocks.html[0].replace('channels/chat', 'channels/short'));
+  const pages = [await browser.newPage(), await browser.newPage()];
+  test.after(() => Promise.all(pages.map((page) => page.close())));
+  const sent = ['<b>Größe</b>', 'second'];
+  for (const [i, page] of pages.entries()) {
+    await page.goto(pathToFileURL(file).href);
+    await page.fill('input', sent[i]);
+    await page.press('input', 'Enter');
+    await page.locator('li').nth(i).waitFor();
   }
+  for (const page of pages) await eventually('both messages', async () => assert.deepEqual(await page.locator('li').allTextContents(), sent));
 });
 
 it('EventSource and both Python programs get each stroke once although their node is killed', async (test) => {
@@ -78,11 +115,9 @@ it('EventSource and both Python programs get each stroke once although their nod
   await writeFile(path.join(cluster.folder, 'follow.py'), blocks.python[0]);
   await writeFile(path.join(cluster.folder, 'example.py'), blocks.python[1]);
   await cp(path.join(projectRoot, 'web/python/inkmesh.py'), path.join(cluster.folder, 'inkmesh.py'));
-  const plain = start(test, blocks.sh[3].replace('python3', PYTHON));
+  const plain = start(test, command('follow.py').replace('python3', PYTHON));
   const pythons = [start(test, `${PYTHON} example.py`)];
 
-  const browser = await launch();
-  test.after(() => browser.close());
   const page = await browser.newPage();
   await page.goto((await mockServer(test, () => [200, 'An app'])).url);
   let tokens = 0;
@@ -102,13 +137,13 @@ it('EventSource and both Python programs get each stroke once although their nod
   const forChat = cluster.issuer.token({ chat: 'read' });
   const refused = [inPage('a b', `() => '${cluster.adminToken}'`), inPage('other', "() => 'wrong'"), inPage('other', `() => '${forChat}'`)];
 
-  const expected = ['Hello', 'Missed'];
+  const expected = ['Hello', 'Only once'];
   /** The lists that a run of the library's example has printed. */
   const listsOf = ({ stdout }) => [...stdout.matchAll(/^(\[.*)\n/gm)].map(([, list]) => JSON.parse(list.replaceAll("'", '"')));
   const received = () => ({
-    Chromium: dataOf(inChromium),
-    npm: dataOf(inNode),
-    urllib: dataOf(messagesIn(plain.stdout)),
+    Chromium: [...inChromium],
+    npm: [...inNode],
+    urllib: plain.stdout.split('\n').slice(0, -1),
     library: listsOf(pythons.at(-1)).at(-1) ?? [],
   });
   async function allReceive(node, data) {
@@ -124,8 +159,9 @@ it('EventSource and both Python programs get each stroke once although their nod
 
   // The tokens of the EventSources are revoked.
   const end = new Date(Date.now() + 3_600_000);
-  await Promise.all(Array.from({ length: tokens }, (_, n) => call(ws2, 'POST', '/revocations', { jti: `token${n + 1}`, until: end })));
-  await until('the streams have ended', () => [inChromium, inNode].every((messages) => messages.some(({ code }) => code === 'unauthorized')));
+  const revoked = tokens;
+  await Promise.all(Array.from({ length: revoked }, (_, n) => call(ws2, 'POST', '/revocations', { jti: `token${n + 1}`, until: end })));
+  await until('both have asked for a new token', () => tokens >= revoked + 2);
   await allReceive(ws2, 'Revoked');
 
   // A removed message leaves the list of the running program, and a program that starts later never prints it.
@@ -138,7 +174,6 @@ it('EventSource and both Python programs get each stroke once although their nod
   assert.deepEqual(await Promise.all(refused), ['a b: status 400', 'other: status 401', 'other: status 403'].map((text) => `cannot follow ${text}`));
   await call(ws2, 'DELETE', '/channels/chat');
   assert.deepEqual(await Promise.all(ended), Array(2).fill('cannot follow chat: status 410'));
-  assert.deepEqual([inChromium, inNode].map((messages) => messages.at(-1).type), ['deleted', 'deleted']);
   await Promise.all([plain, ...pythons].map(({ exited }) => exited));
   assert.match(plain.stderr, /HTTPError: HTTP Error 410/);
   assert.match(pythons[1].stderr, /inkmesh\.Error: deleted/);

@@ -82,6 +82,10 @@ const REFUSED = [
   [/since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1, limit: 5 })"],
   ...[['True', 'true'], ['-1', '-1'], ['secret', 'secret'], ["' '", "' '"], ['[5]', '[5]'], ['datetime.now()', 'new Date()'], ['1e999', 'Infinity']]
     .map(([python, js]) => [/^last must/, `mesh.history('a', last=${python})`, `mesh.history('a', { last: ${js} })`]),
+  [/^before must.*with last/, "mesh.history('a', before='b')", "mesh.history('a', { before: 'b' })"],
+  [/^before must.*without a cursor/, "mesh.history('a', last=5, before='b', cursor={})", "mesh.history('a', { last: 5, before: 'b', cursor: {} })"],
+  ...[['0', '0'], ['datetime.now()', 'new Date()']]
+    .map(([python, js]) => [/^before must.*earlier result/, `mesh.history('a', last=5, before=${python})`, `mesh.history('a', { last: 5, before: ${js} })`]),
   [/^last must/, "mesh.events('a', last=True)"],
   [/^last must/, "mesh.events('a', last=-1)"],
   [/^since must/, "mesh.events('a', since=secret)"],

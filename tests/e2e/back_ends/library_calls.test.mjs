@@ -112,7 +112,7 @@ for (const language of LANGUAGES) {
       const { origin, seq } = acks[2];
       const body = JSON.stringify({ client: 'c', op: 1, removes: { [origin]: [[seq, seq]] } });
       assert.equal((await fetch(`${nodes[0]}/channels/${channel}/strokes`, { method: 'POST', body, headers: { authorization: `Bearer ${admin}` } })).status, 201);
-      const { visible: _, ...whole } = await library.call('history', [channel]);
+      const { visible: _, before: _before, ...whole } = await library.call('history', [channel]);
       const page = { ...whole, strokes: [...whole.strokes].reverse(), more: false };
       const mock = await mockServer(test, ({ pathname, searchParams }) => (
         pathname.includes('/old/') && searchParams.has('last') ? [400, { code: 'bad_message', message: 'unknown parameter' }] : [200, page]));
@@ -126,11 +126,53 @@ for (const language of LANGUAGES) {
           assert.deepEqual([strokes.map(({ data }) => data), visible, cursor], [expected, strokes, whole.cursor], `${name}, last ${last}`);
         }
       }
-      assert.equal(mock.requests[0].target, '/channels/more/strokes?last=2');
+      assert.equal(mock.requests[0].target, '/channels/more/strokes?last=2&plain=1');
       const withoutEffect = [{ last: 1, cursor: {} }, { last: null }, { last: false }, { last: '' }];
       if (language === 'JavaScript') withoutEffect.push({ id: 7, last: 1 }, { first: 'Ann', last: 'Lee' }); // the caller's own records
       for (const options of withoutEffect) assert.deepEqual((await library.call('history', [channel], options)).strokes, whole.strokes);
       await assert.rejects(library.call('history', ['a/b'], { last: 1 }), { code: 'bad_channel' });
+    });
+
+    it('scrolls back at any node, and fills its number from short pages', async (test) => {
+      const channel = `${language}_scroll`;
+      const acks = [];
+      for (let n = 0; n < 24; ++n) acks.push(await library.call('publish', [channel, { n, filler: 'x'.repeat(60_000) }]));
+      await library.call('publish', [channel, { n: 24 }], { removes: { [acks[5].origin]: [[acks[5].seq, acks[5].seq]] } });
+      const whole = await library.call('history', [channel]);
+      const other = open([nodes[2]]);
+      test.after(() => other.kill());
+
+      const newest = await library.call('history', [channel], { last: 11, before: null });
+      await library.call('publish', [channel, { n: 25 }]);
+      const middle = await other.call('history', [channel], { last: 11, before: newest.before });
+      const oldest = await library.call('history', [channel], { last: 11, before: middle.before });
+      const numbers = (strokes) => strokes.map(({ data }) => data.n);
+      assert.deepEqual([oldest, middle, newest].map(({ strokes }) => strokes.length), [2, 11, 11]);
+      assert.deepEqual([oldest, middle, newest].flatMap(({ strokes }) => numbers(strokes)), numbers(whole.visible));
+      assert.deepEqual([numbers(middle.visible), newest.cursor, oldest.before], [numbers(middle.strokes), whole.cursor, null]);
+      await assert.rejects(library.call('history', [channel], { last: 1, before: 'yesterday' }), { status: 400 });
+    });
+
+    it('scrolls back past nodes that are dead, incomplete or of 0.5.0, and fails if only those answer', async (test) => {
+      const strokes = (...seqs) => seqs.map((seq) => ({ origin: 'ws1~a', seq, ts: seq, client: 'c', op: seq, data: seq }));
+      const pages = { c: { strokes: strokes(3), before: 'b' }, b: { strokes: [], before: 'a' }, a: { strokes: strokes(1, 2), before: null } };
+      const dead = await mockServer(test, () => {});
+      const old = await mockServer(test, () => [200, { strokes: strokes(4), more: false, complete: true, cursor: { 'ws1~a': 4 }, version: '4' }]);
+      const cutOff = await mockServer(test, () => [200, { strokes: [], more: false, complete: false, before: null }]);
+      const good = await mockServer(test, ({ searchParams }) => [200, { ...pages[searchParams.get('before')], more: false, complete: true }]);
+      const [mixed, onlyOld, onlyCutOff] = [[dead, old, cutOff, good], [old], [cutOff]].map((servers) => {
+        const reader = new Library(language, { nodes: servers.map(({ url }) => url), retry_s: 0, store: ':memory:' });
+        test.after(() => reader.kill());
+        return (options) => reader.call('history', ['chat'], options);
+      });
+
+      const filled = await mixed({ last: 3, before: 'c' });
+      assert.deepEqual([filled.strokes, filled.before], [strokes(1, 2, 3), null]);
+      assert.deepEqual(good.requests.map(({ target }) => target.split('?')[1]), ['last=3&before=c', 'last=2&before=b', 'last=2&before=a']);
+      const { before: unknown } = await onlyOld({ last: 1 });
+      for (const from of ['c', unknown]) await assert.rejects(onlyOld({ last: 1, before: from }), { code: 'bad_answer', message: /0\.5\.0/ });
+      await assert.rejects(onlyCutOff({ last: 1, before: 'c' }), { code: 'incomplete' });
+      assert.equal((await onlyCutOff({ last: 1, before: 'c', partial: true })).complete, false);
     });
 
     it('reads, lists and deletes documents with any name', async () => {

@@ -1,9 +1,9 @@
-// events() of the Python library: against scripted nodes for what real ones rarely do, and against a cluster that has a node of 0.4.0.
+// events() of the Python library: against scripted nodes for what real ones rarely do, and against a cluster and a node of 0.4.0.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import { inkmeshReleased, withoutReleased } from '../../compat/released.mjs';
+import { keptRelease, withoutReleased } from '../../compat/released.mjs';
 import { Random } from '../../faults/random.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { startCutter } from '../support/cutter.mjs';
@@ -148,18 +148,20 @@ describe('with scripted nodes', { concurrency: 3 }, () => {
 });
 
 describe('with real nodes', () => {
-  let cluster, old, first, second, secret;
+  let cluster, old, first, second, third, secret;
   let ops = 0;
   before(async () => {
-    const prepare = (created) => {
-      if (!withoutReleased) created.nodes[0].program = inkmeshReleased;
-      return requireTokens(created);
-    };
-    cluster = await Cluster.start({ prepare });
-    [old, first, second] = cluster.nodes;
+    cluster = await Cluster.start({ prepare: requireTokens });
+    [third, first, second] = cluster.nodes;
     ({ secret } = cluster.issuer);
+    if (withoutReleased) return;
+    const prepare = (created) => {
+      created.nodes[0].program = keptRelease('0.4.0').program;
+      created.adminToken = cluster.adminToken;
+    };
+    old = await Cluster.start({ nodes: 1, settings: { auth: cluster.settings.auth }, prepare });
   });
-  after(() => cluster.stop());
+  after(() => Promise.all([cluster.stop(), old?.stop()]));
 
   function post(node, target, body) {
     return until(`${node.id} stores it`, async () => {
@@ -176,7 +178,7 @@ describe('with real nodes', () => {
       acks.push(await publish(cluster.nodes[n % 3], 'starts', n));
       for (const node of cluster.nodes) await until('it has the stroke', async () => (await node.history('starts')).strokes.length > n);
     }
-    const follow = await python(test, [old.http, first.http], { secret });
+    const follow = await python(test, [(old?.nodes[0] ?? third).http, first.http], { secret });
     const cursor = Object.fromEntries(acks.slice(0, 3).map(({ origin, seq }) => [origin, seq]));
     const strangers = Object.fromEntries(Array.from({ length: 15_000 }, (_, n) => [`ws9~${n}`, 1]));
     const cases = [
@@ -189,15 +191,15 @@ describe('with real nodes', () => {
       assert.deepEqual(dataOf(await events.take()).sort(), expected, JSON.stringify(start).slice(0, 100));
       return events;
     }));
-    await publish(old, 'starts', 'new');
-    const stored = (await old.history('starts')).strokes.find(({ data }) => data === 'new');
+    await publish(third, 'starts', 'new');
+    const stored = (await third.history('starts')).strokes.find(({ data }) => data === 'new');
     for (const events of streams) assert.deepEqual((await events.take(1)).at(-1).stroke, stored);
     await assert.rejects((await follow('starts', { last: 10_001 })).take(), { code: 'bad_message', message: /last/ });
     await assert.rejects((await follow('starts', { since: Date.now() })).take(), { code: 'bad_message', message: /since/ });
   });
 
   it('names the release that a cluster of 0.4.0 lacks', { skip: withoutReleased }, async (test) => {
-    const follow = await python(test, [old.http], { secret, retry_s: 0 });
+    const follow = await python(test, [old.nodes[0].http], { secret, retry_s: 0 });
     await assert.rejects((await follow('starts', { last: 1 })).take(), { code: 'bad_answer', message: /need release 0\.5\.0/ });
   });
 

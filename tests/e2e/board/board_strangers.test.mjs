@@ -34,6 +34,8 @@ const strokes = [
   { e: box('groups', { groupIds: 'abc' }) },
   { e: box('bound', { boundElements: [null] }) },
   { e: box('image', { type: 'image', fileId: 'constructor' }) },
+  { e: { type: 'ellipse', x: 500, y: 300 } },
+  { e: box(7, { type: undefined, version: '1', versionNonce: null }) },
   { e: box('changes'), c: 5 },
   { e: box('changes', { version: 2 }), c: {} },
 ];
@@ -47,6 +49,7 @@ it('strokes that make no sense do not stop the board', async () => {
   await wire.close();
   await ann.show(node.http, 'strokes');
   const before = await ann.when('the sound shape', (elements) => elements.some(({ id }) => id === 'good'));
+  assert.deepEqual(['7', 'mallory-8'].filter((wanted) => !before.some(({ id }) => id === wanted)), []);
   await ann.page.keyboard.press('Control+a');
   await ann.page.keyboard.press('ArrowRight');
   await ann.draw('r', [700, 500], [800, 600]);

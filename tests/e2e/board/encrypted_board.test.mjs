@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
 import { newKey } from '../../../web/encrypted/index.js';
-import { inkmeshReleased as released, withoutReleased } from '../../compat/released.mjs';
+import { inkmeshReleased as released } from '../../compat/released.mjs';
 import { BoardWindow, allHold, post, sameScene, shape, textShape } from '../support/board.mjs';
 import { drop, inserted, png, showsImage } from '../support/board_files.mjs';
 import { launch } from '../support/browser.mjs';
@@ -216,7 +216,7 @@ it('a new encrypted board can begin with a copy of this board and its images', a
   await page.close();
 });
 
-it('the page opens when its scripts are requested from a node of the release before', { skip: withoutReleased }, async (context) => {
+it('the page opens when its scripts are requested from a node of the release before', async (context) => {
   const mixed = await Cluster.create({ nodes: 2 });
   context.after(() => mixed.stop());
   const [older, newer] = mixed.nodes;

@@ -237,7 +237,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
     await comeBack(page);
     return `${(await titles(page)).sort()}` === 'Agenda $&,Halves,Minutes,Secret';
   });
-  assert.doesNotMatch(await everythingKept(laptop), new RegExp(name));
+  await until('the laptop has removed its copy', async () => !(await everythingKept(laptop)).includes(name));
 
   await retitle(page, 'Secret', 'Duplicate', 'Second secret');
   await shows(page, ['Agenda $&', 'Halves', 'Minutes', 'Second secret', 'Secret']);

@@ -36,7 +36,7 @@ async function startSchool() {
     },
   });
   // Browsers would refuse the certificate. They trust 127.0.0.1 as they trust HTTPS.
-  nginx = await startNginx(cluster, 'nginx.conf', (text) => text.replace('server_name', `listen 127.0.0.1:${port}; server_name`));
+  nginx = await startNginx(cluster, 'nginx.conf', (text) => text.replace('ssl_protocols', `listen 127.0.0.1:${port}; $&`));
 }
 
 async function picture(name, person) {

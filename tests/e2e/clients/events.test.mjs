@@ -57,10 +57,43 @@ it('bad input gets an HTTP error before the stream begins, and no log has the to
     ['plan', { token, live: 1, cursor: '{}' }, {}, [400, 'bad_message']],
     ['plan', { token, last: -1, acess_token: token }, {}, [400, 'bad_message']],
     ['plan', { token }, { 'last-event-id': '{"a":1' }, [400, 'bad_message']],
+    ['plan', { token, lastEventId: '{"a":1' }, {}, [400, 'bad_message']],
     ['plan', { token }, { 'last-event-id': 'x'.repeat(513 << 10) }, [431, 'too_large']],
   ]) assert.deepEqual(await refusal(follow(ws2, channel, query, headers)), expected, `${channel} ${Object.keys(query)}`);
   assert.equal((await fetch(`${ws2.http}/channels/plan/strokes?token=${token}`)).status, 401, 'only this route takes a token in its URL');
   assert.ok(!(await ws2.log()).includes(token.slice(-20)));
+});
+
+it('a polyfill resumes by an id in the query', async () => {
+  for (const data of [1, 2, 3]) await publish('resumed', data);
+  const { origin } = JSON.parse((await ask(ws1, '/channels/resumed/strokes', admin)).text).strokes[0];
+  const [first, second] = [1, 2].map((seq) => JSON.stringify({ [origin]: seq }));
+  const long = JSON.stringify({ ...Object.fromEntries(Array.from({ length: 17_000 }, (_, i) => [`ws1~${String(i).padStart(8, '0')}`, 1])), [origin]: 2 });
+  for (const [query, header, expected] of [
+    ...['lastEventId', 'lastEventID', 'last_event_id', 'Last-Event-Id', 'evs_last_event_id'].map((name) => [`live=1&${name}=${first}`, '', [2, 3]]),
+    [`cursor={}&lastEventId=${second}`, '', [3]],
+    [`last=3&lastEventId=${long}`, '', [3]],
+    ...['', 'null', 'undefined', '0'].map((unset) => [`last=1&lastEventId=${unset}`, '', [3]]),
+    [`lastEventId=&lastEventId=${first}&lastEventId=${second}`, '', [3]],
+    [`lastEventId=${first}`, second, [3]],
+    [`lastEventId=${second}`, first, [3]],
+    ['lastEventId=17', first, [2, 3]],
+    ['live=1', `${first}, ${second}`, [3]],
+    ['live=1', `null, ${first}`, [2, 3]],
+    ['last=1', 'undefined', [3]],
+  ]) {
+    const headers = { authorization: `Bearer ${reader()}`, ...(header && { 'last-event-id': header }) };
+    const poll = await follow(ws1, 'resumed', `${query}&once=1`, headers);
+    await poll.ended;
+    poll.close();
+    assert.deepEqual(poll.entries.map(({ data }) => data), expected, `${query.slice(0, 100)} ${header}`);
+  }
+});
+
+it('a preflight allows the headers of polyfills', async () => {
+  const headers = { origin: ws1.http, 'access-control-request-method': 'GET' };
+  const allowed = (await fetch(`${ws1.http}/channels/plan/events`, { method: 'OPTIONS', headers })).headers.get('access-control-allow-headers').split(', ');
+  for (const name of ['Authorization', 'Cache-Control', 'Last-Event-ID', 'X-Requested-With']) assert.ok(allowed.includes(name), name);
 });
 
 it('a stream ends when its token expires or is revoked, and when its drawing is deleted', async () => {

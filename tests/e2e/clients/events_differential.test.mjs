@@ -169,15 +169,16 @@ class HttpReader extends Reader {
   #lastId;
   #kept;
 
-  /** A resume names the cursor in the header, as an EventSource does, or in the query. Both must override the first start. */
+  /** A resume names the cursor in the header, as an EventSource does, in `lastEventId`, as a polyfill does, or in `cursor`. Each must override the first start. */
   #request() {
     const { polls, version, headers } = this.transport;
-    const inQuery = this.#lastId && this.random.next() < 0.3;
-    const start = inQuery ? { cursor: this.#lastId, last: this.start.last } : { ...this.start, cursor: JSON.stringify(this.start.cursor) };
+    const way = this.#lastId && this.random.pick(['header', 'lastEventId', 'cursor']);
+    const start = way === 'cursor' ? { cursor: this.#lastId, last: this.start.last } : { ...this.start, cursor: JSON.stringify(this.start.cursor) };
     const fields = { ...start, live: start.live && 1, once: polls && 1, wait: polls && this.random.pick([undefined, undefined, 1, 0]) };
+    if (way === 'lastEventId') fields.lastEventId = this.#lastId;
     return {
       query: new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== undefined)),
-      options: { version, headers: { ...headers, ...(this.#lastId && !inQuery && { 'Last-Event-ID': this.#lastId }) } },
+      options: { version, headers: { ...headers, ...(way === 'header' && { 'Last-Event-ID': this.#lastId }) } },
     };
   }
 

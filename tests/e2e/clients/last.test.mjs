@@ -1,6 +1,9 @@
 // `last` starts at the newest strokes: over WebSocket, in history pages, in event streams and in `inkmesh tail`.
+// The command and the client library scroll back from there.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import WebSocket from 'ws';
+import { InkmeshClient } from '../../../web/client/inkmesh.js';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { EventStream, entriesOf } from '../support/events.mjs';
 import { run } from '../support/process.mjs';
@@ -100,4 +103,38 @@ it('pages, streams and the command start at the same strokes', async () => {
   const { code, stdout, stderr } = await run(inkmesh, ['tail', cluster.nodes[1].http, 'long', '--last', '2', '--once']);
   assert.equal(code, 0, stderr);
   assert.deepEqual(painted(stdout.trim().split('\n').map((/** @type {string} */ line) => JSON.parse(line))), [1297, 1299]);
+});
+
+it('the command and the client library scroll back at any node, across short pages', async (test) => {
+  const acks = await Promise.all(Array.from({ length: 1200 }, (_, data) => publish(0, 'scroll', { data })));
+  await publish(0, 'scroll', { removes: { [acks[50].origin]: [[acks[50].seq, acks[50].seq]] } });
+  const all = acks.map((_, data) => data).filter((data) => data !== 50);
+  const expected = [all.slice(-2), all.slice(-1102, -2), all.slice(0, -1102)];
+
+  const tail = async (/** @type {number} */ node, /** @type {string[]} */ ...options) => {
+    const { code, stdout, stderr } = await run(inkmesh, ['tail', cluster.nodes[node].http, 'scroll', ...options]);
+    const entries = stdout.split('\n').filter(Boolean).map((/** @type {string} */ line) => JSON.parse(line));
+    const data = entries.filter((/** @type {any} */ entry) => 'data' in entry).map((/** @type {any} */ entry) => entry.data);
+    return { code, stderr, data, option: /--before=\S+/.exec(stderr)?.[0] ?? assert.ok(code > 0 || /no earlier/.test(stderr), stderr) };
+  };
+  const newest = await tail(0, '--last', '2', '--once');
+  const middle = await tail(1, '--last', '1100', `${newest.option}`);
+  const oldest = await tail(2, '--last', '1100', `${middle.option}`);
+  assert.deepEqual([newest, middle, oldest].map(({ code, data }) => [code, data]), expected.map((data) => [0, data]));
+  assert.match(oldest.stderr, /there are no earlier strokes/);
+  for (const [code, ...options] of [[2, newest.option], [2, '--last', '2', '--before', ''], [1, '--last', '2', '--before', 'yesterday']]) {
+    const refused = await tail(0, ...options.map(String));
+    assert.deepEqual([refused.code, refused.data], [code, []], refused.stderr);
+    assert.match(refused.stderr, /before/);
+  }
+
+  const client = new InkmeshClient({ urls: cluster.urls, WebSocket });
+  test.after(() => client.close());
+  let position = null;
+  for (const [i, last] of [2, 1100, 1100].entries()) {
+    const { strokes, before: earlier } = await client.page('scroll', { last, before: position });
+    assert.deepEqual(strokes.map(({ data }) => data), expected[i]);
+    position = earlier;
+  }
+  assert.equal(position, null);
 });

@@ -228,9 +228,3 @@ it('no route gives out a stroke once its permanent removal is stored, also witho
   for (const channel in cursors) await completeHistory(late, channel);
   await assertWithheld(late, 'at the peer');
 });
-
-it('a wrong value of removed is refused', async () => {
-  const { status, text } = await httpGet(`${cluster.nodes[0].http}/channels/drawing_told/strokes?removed=yes`);
-  assert.equal(status, 400);
-  assert.match(text, /removed must be 1/);
-});

@@ -1,7 +1,7 @@
 // Nodes that share a machine or a zone are lost together, and take no acknowledged stroke with them.
 import assert from 'node:assert/strict';
 import { afterEach, it } from 'node:test';
-import { inkmeshReleased, withoutReleased } from '../../compat/released.mjs';
+import { inkmeshReleased } from '../../compat/released.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
@@ -81,7 +81,7 @@ it('inkmesh check says whether acknowledgements wait for another zone', async ()
   }
 });
 
-it('strokes of the release before get a copy on a second machine', { skip: withoutReleased }, async () => {
+it('strokes of the release before get a copy on a second machine', async () => {
   cluster = await Cluster.create({ nodes: 4 });
   for (const node of cluster.nodes) {
     node.program = inkmeshReleased;

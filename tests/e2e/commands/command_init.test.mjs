@@ -78,6 +78,7 @@ it('adding a server keeps keys, edits and comments', async (test) => {
     'comments': (text) => text.replace('nodes:\n', 'nodes:  # ours\n# first\n\n').replace('key_file', '    # rack 4\n\n# Keys\nkey_file'),
     'items at the margin': (text) => text.replace(/^nodes:\n(?: .*\n)+/m, (list) => list.replace(/^ {2}/gm, '')),
     'the list at the end': (text) => text.replace(/^(nodes:\n(?: .*\n)+)([^]*)/m, '$2$1').trimEnd(),
+    'indented': (text) => text.replace(/^(?=.)/gm, '  '),
     'CR LF': (text) => text.replaceAll('\n', '\r\n'),
   };
   for (const [style, change] of Object.entries(styles)) {
@@ -96,6 +97,28 @@ it('adding a server keeps keys, edits and comments', async (test) => {
     assert.match(after['ws1/firewall.nft'], /saddr 10.0.0.9 accept/);
     for (const [name, text] of secretsOf(before)) assert.equal(await read(name), text, name);
   }
+});
+
+it('a file in UTF-16 takes another server, and an empty secret is refused', async (test) => {
+  const { init, read, file, refused } = await workplace(test);
+  await init('10.0.0.7');
+  await writeFile(file('cluster.yaml'), `\uFEFF${await read('cluster.yaml')}`, 'utf16le');
+  assert.match(await init('10.0.0.8'), /added ws2/);
+  await writeFile(file('token.secret'), '');
+  await refused(['init', NAME], /token\.secret: a secret needs at least 32 bytes/);
+});
+
+it('a key is replaced only on request', async (test) => {
+  const { init, read, file, refused, attempt } = await workplace(test);
+  await init('10.0.0.7', '10.0.0.8');
+  const [first, second] = (await read('cluster.yaml')).match(/ed25519:[^"]+/g);
+  await rm(file('ws2/ws2.key'));
+  await attempt('keygen', 'ws2', '--folder', file('ws2'));
+  await refused(['init', NAME], /is not the key that the cluster file lists.*--new-key ws2/);
+  await refused(['init', NAME, '--new-key', 'ws3'], /has no node ws3/);
+  await init('--new-key', 'ws2');
+  const text = await read('ws1/cluster.yaml');
+  assert.deepEqual([text.includes(first), text.includes(second)], [true, false]);
 });
 
 it('an entry that needs a zone is left to the operator, with its key', async (test) => {
@@ -188,6 +211,10 @@ it('bad input is explained, and writes nothing', async (test) => {
   await refused(['init', NAME, 'fd00::8'], /addresses of one kind/);
   await refused(['init', NAME, '--balancer', '10.0.0.2'], /Add it to trusted_proxies/);
   assert.deepEqual(await files(), before);
+  await edit('haproxy.cfg', (text) => text.replace(/^ +server .*\n/gm, ''));
+  const edited = await files();
+  await refused(['init', NAME, '10.0.0.8'], /has no server line/);
+  assert.deepEqual(await files(), edited);
   await edit('cluster.yaml', (text) => `${text}replicsa: 2\n`);
   await refused(['init', NAME, '10.0.0.8'], /cluster.yaml:\d+: replicsa: unknown key/);
 });
@@ -197,7 +224,7 @@ it('a node starts from its folder without --node, unless the address does not de
   await init('::1');
   const port = await freePort([0, 1, 2, 3]);
   await edit('ws1/cluster.yaml', (text) => text.replace(/\/etc\/inkmesh|\/var\/lib\/inkmesh/g, file('ws1'))
-    .replace(/:(8081|9081|10081|9090)"/g, (_, old) => `:${port + ['8081', '9081', '10081', '9090'].indexOf(old)}"`));
+    .replace(/:(8081|9081|10081|11081)"/g, (_, old) => `:${port + ['8081', '9081', '10081', '11081'].indexOf(old)}"`));
   const node = new Child(inkmesh, ['node', '--config', file('ws1/cluster.yaml')]);
   const status = await attempt('status', `http://[::1]:${port + 3}`, '--wait', '50');
   await node.stop();

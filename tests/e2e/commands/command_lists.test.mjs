@@ -167,6 +167,8 @@ describe('without auth', () => {
   it('a cursor file advances only over printed lines, and belongs to one prefix', async () => {
     const file = path.join(cluster.folder, 'cursor');
     const args = ['changes', url, '--prefix', 'drawing_b', '--cursor-file', file];
+    await ends(1, 'changes', `${url}/mistyped`, '--cursor-file', file);
+    await assert.rejects(readFile(file), { code: 'ENOENT' });
     const unprinted = await run('sh', ['-c', 'exec "$0" "$@" >/dev/full', inkmesh, ...args]);
     assert.match(unprinted.stderr, /standard output cannot be written/);
     assert.deepEqual(namesOf(await ends(0, ...args)), ['drawing_b']);

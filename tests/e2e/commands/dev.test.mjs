@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { access, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Wire } from '../support/wire.mjs';
@@ -129,6 +129,7 @@ describe('inkmesh dev', () => {
     const second = await tool('dev', '--nodes', '1', '--port', port, '--data', path.join(folder, 'second'));
     assert.notEqual(second.code, 0);
     assert.match(second.stdout + second.stderr, new RegExp(port));
+    await assert.rejects(access(path.join(folder, 'second')), { code: 'ENOENT' });
     const same = await tool('dev', '--nodes', '1', '--port', port, '--data', path.join(folder, 'taken'));
     assert.equal(same.code, 1);
     assert.match(same.stderr, /in use by another inkmesh dev\. Stop that one with Ctrl-C/);

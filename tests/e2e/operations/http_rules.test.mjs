@@ -19,6 +19,7 @@ const BODIES = {
   storeNamedFile: FILE,
   updateDocument: updateOf(docWith('a', 'b')),
   revokeTokens: JSON.stringify({ jti: 'lost', until: '2200-01-01T00:00:00Z' }),
+  sendSignal: JSON.stringify({ data: 1 }),
   readForBackup: 'internal',
   makeLink: JSON.stringify({ channel: 'plan', right: 'read' }),
 };

@@ -1,4 +1,4 @@
-// "Use large servers" of docs/operating/servers.md: deploy/large_servers.yaml behind HAProxy with the manual's server lines. Only the
+// docs/operating/large_servers.md: deploy/large_servers.yaml behind HAProxy with the manual's server lines. Only the
 // addresses, keys and folders are replaced. All nodes of one server die at once, and no acknowledged stroke is lost.
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -38,7 +38,7 @@ it('a server with several nodes counts as one machine, and may fail', async (tes
   for (const node of cluster.nodes) node.start(['--threads', '2']);
   await cluster.ready();
 
-  const servers = (await shipped('docs/operating/servers.md')).match(/^ *server [abc]\d .*\n/gm);
+  const servers = (await shipped('docs/operating/large_servers.md')).match(/^ *server [abc]\d .*\n/gm);
   assert.equal(servers.length, cluster.nodes.length);
   const balancer = await startHaproxy({ ...cluster, nodes: [] }, 'haproxy.cfg',
     (text) => text.replace(/( {4}server ws\d .*\n)+/, local(servers.join(''))));

@@ -90,6 +90,9 @@ it('each metric of the alerts and of the dashboard is one that nodes have', asyn
   known.add('inkmesh_store_full_in_seconds');
   // This one only with webhooks: webhooks.test.mjs reads it.
   known.add('inkmesh_webhook_failing_seconds');
+  // These only after a nightly backup, and with a URL in `advertise`: nightly_backup.test.mjs and public_address.test.mjs read them.
+  for (const name of ['backup_nightly_failed', 'backup_nightly_time_seconds', 'public_address_up', 'public_certificate_begin_time_seconds',
+    'public_certificate_end_time_seconds']) known.add(`inkmesh_${name}`);
   for (const file of ['inkmesh.rules.yml', 'grafana.json']) {
     const text = await readFile(path.join(folder, file), 'utf8');
     const used = new Set([...text.matchAll(/\binkmesh_\w+/g)].map(([name]) => name));

@@ -1,8 +1,8 @@
-// docs/openapi.yaml is valid, has every route of the source, and agrees with real answers.
+// docs/openapi.yaml is valid, and agrees with real answers. tests/wiring/routes_test.cpp holds it to the table of routes.
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, readdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import * as Y from 'yjs';
 import { exits } from '../support/backups.mjs';
-import { Cluster, projectRoot } from '../support/cluster.mjs';
+import { Cluster } from '../support/cluster.mjs';
 import {
   answerMistakes, call, description, exercised, mistakes, operationNamed, operations, requestMistakes, send, webhooks,
 } from '../support/openapi.mjs';
@@ -37,7 +37,7 @@ const stroke = (op) => ({ client: 'ann', op, data: { op } });
 function sampleOf({ operationId, parameters }) {
   const bodies = {
     publishStroke: stroke(1), storeFile: FILE, storeNamedFile: FILE, updateDocument: UPDATE, revokeTokens: { jti: 'a', until: timeIn(60) },
-    readForBackup: FILE, makeLink: { channel: 'sample', right: 'read' },
+    readForBackup: FILE, makeLink: { channel: 'sample', right: 'read' }, sendSignal: { data: 1 },
   };
   return { given: Object.fromEntries(parameters.filter(({ required }) => required).map(({ name }) => [name, SAMPLES[name]])), body: bodies[operationId] };
 }
@@ -71,7 +71,7 @@ describe('the file', () => {
     assert.equal(validator.version, '3.1');
     for (const [name, { examples = [] }] of Object.entries(description.components.schemas)) {
       const schema = { $ref: `#/components/schemas/${name}` };
-      assert.notDeepEqual(mistakes(schema, []), [], `${name} accepts an array`);
+      assert.notDeepEqual(mistakes(schema, [[]]), [], `${name} accepts an array of arrays`);
       for (const example of examples) assert.deepEqual(mistakes(schema, example), [], name);
     }
     const ids = [...operations, ...webhooks].map(({ operationId }) => operationId);
@@ -80,36 +80,6 @@ describe('the file', () => {
       const named = [...route.matchAll(/\{(\w+)\}/g)].map((match) => match[1]);
       assert.deepEqual(parameters.filter((each) => each.in === 'path').map(({ name }) => name), named, route);
     }
-  });
-
-  it('has every route of the source', async () => {
-    let source = '';
-    for (const folder of ['src/node/http', 'src/server']) {
-      for (const name of await readdir(path.join(projectRoot, folder))) source += await readFile(path.join(projectRoot, folder, name), 'utf8');
-    }
-    const found = (/** @type {RegExp} */ pattern, /** @type {string} */ text = source) => {
-      const matches = [...text.matchAll(pattern)];
-      assert.ok(matches.length > 0, `the source has nothing like ${pattern}`);
-      return matches;
-    };
-    const rows = (/** @type {string} */ table) => found(/\{([^{}]+)\}/g, found(new RegExp(`${table}\\[\\] = \\{([^;]+)\\};`, 'g'))[0][1])
-      .map(([, row]) => row.split(',').map((cell) => cell.trim().replaceAll('"', '')));
-    const routes = [
-      ...rows('kRoutes').map(([parts, folder, method]) => {
-        const segments = ['channels', '*', folder, '*', '*', '*'].slice(0, Number(parts));
-        return `${method.replace('HEAD', 'GET')} /${segments.join('/')}`;
-      }),
-      ...[...rows('kReportRoutes'), ...rows('kSignInRoutes')]
-        .map(([route, method]) => `${method.replace('HEAD', 'GET')} ${route.replace('server::kSignInPath', '/sign-in')}`),
-      ...found(/const Endpoint k\w+ = \{\s*"([^"]+)"/g).map(([, route]) => `GET ${route}`),
-    ];
-    const described = operations.map(({ method, route }) => `${method} ${route.replace(/\{\w+\}/g, '*')}`);
-    assert.deepEqual(routes.filter((route) => !described.includes(route)), []);
-    // These have no table. A test below compares their methods with the header Allow.
-    const paths = found(/== "(\/[a-z][^"]*)"/g).map(([, route]) => route);
-    assert.deepEqual(paths.filter((route) => !(route in description.paths)), []);
-    const folders = found(/string_view \w+ = "(\/[a-z]+\/)"/g).map(([, folder]) => folder);
-    assert.deepEqual(folders.filter((folder) => !operations.some(({ route }) => route.startsWith(folder))), []);
   });
 
   it('does not fit answers with another status, header, type or field', () => {
@@ -148,7 +118,7 @@ describe('without auth', () => {
     assert.deepEqual((await call(url, 'readHistory', 200, { given: { ...given, cursor: page.cursor } })).json.strokes, []);
     await call(url, 'readHistory', 200, { given: { ...given, since: first.ts } });
     await call(url, 'readHistory', 200, { given: { ...given, last: 1 } });
-    await call(url, 'readHistory', 400, { given: { ...given, removed: 2 }, isWrong: true });
+    await call(url, 'readHistory', 400, { given: { ...given, since: 'yesterday' }, isWrong: true });
   });
 
   it('events', async () => {
@@ -164,6 +134,22 @@ describe('without auth', () => {
     await call(url, 'readWelcome', 400, { given: { client: 'a b' }, isWrong: true });
   });
 
+  it('a chat', async () => {
+    const given = { channel: 'chat' };
+    const keyed = { ...given, 'Idempotency-Key': 'k' };
+    await call(url, 'publishStroke', 201, { given, body: { data: 'first' } });
+    await call(url, 'publishStroke', 201, { given: keyed, body: { data: 'second' } });
+    await call(url, 'publishStroke', 409, { given: keyed, body: { data: 'other' } });
+    await call(url, 'readHistory', 200, { given: { ...given, last: 1 } });
+    const { json: newest } = await call(url, 'readHistory', 200, { given: { ...given, last: 1, plain: 1 } });
+    assert.equal((await call(url, 'readHistory', 200, { given: { ...given, last: 2, before: newest.before } })).json.before, null);
+    await call(url, 'readHistory', 400, { given: { ...given, last: 1, offset: 1 }, isWrong: true });
+    assert.match(String((await call(url, 'followDrawing', 200, { given: { ...given, plain: 1, once: 1, wait: 0 } })).bytes), /^data: second$/m);
+    await call(url, 'sendSignal', 202, { given, body: { data: null, client: 'ann', key: 'typing', to: 'bob' } });
+    await call(url, 'sendSignal', 400, { given, body: {}, isWrong: true });
+    await call(url, 'sendSignal', 413, { given, body: { data: 'x'.repeat(70_000) } });
+  });
+
   it('files', async () => {
     const channel = 'drawing_a';
     const named = { channel, name: FILE_NAME };
@@ -174,6 +160,9 @@ describe('without auth', () => {
     await call(url, 'storeNamedFile', 400, { given: named, body: Buffer.from('other') });
     assert.deepEqual((await call(url, 'readFile', 200, { given: named })).bytes, FILE);
     await call(url, 'readFile', 400, { given: { channel, name: 'a.png' }, isWrong: true });
+    assert.deepEqual((await call(url, 'listFiles', 200, { given: { channel } })).json.files.map(({ file }) => file), [FILE_NAME]);
+    await call(url, 'removeFile', 200, { given: named });
+    await call(url, 'readFile', 404, { given: named });
   });
 
   it('documents', async () => {

@@ -22,3 +22,8 @@ for (const channel of ['no channel', '\0', 'x'.repeat(300)]) {
     assert.equal(status.node, 'ws2');
   });
 }
+
+it('a value that no node id can have belongs to the caller, as before this parameter', async () => {
+  const answer = await fetch(`${cluster.nodes[0].http}/status?node=draw.example.org`);
+  assert.equal((await answer.json()).node, 'ws1');
+});

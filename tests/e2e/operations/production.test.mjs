@@ -59,6 +59,7 @@ async function refused(machine, script, message) {
 const eventually = (machine, script) => until(script, async () => await on(machine, script) || true, undefined, LOOK_EVERY_MS);
 /** The lines of `inkmesh init` that install its folders. */
 const printedLines = (output) => output.match(/(?<=^  )(scp|sh) .*\n/gm).join('');
+const addServer = () => block('10.0.0.10').split('\n')[0];
 const strokes = (output) => output.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line));
 
 before(async () => {
@@ -87,17 +88,16 @@ after(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-it('six commands set up three servers and a balancer', async () => {
-  const steps = page.slice(0, page.indexOf('## Verify'));
-  const commands = blocks.filter((code) => steps.includes(code)).join('').match(/(?<=^|&& )(scp|ssh|\S+ \S+)/gm);
-  assert.deepEqual([...new Set(commands)], ['apt update', 'apt install', 'inkmesh init', 'scp', 'ssh', 'inkmesh status']);
-
+it('two commands set up three servers and a balancer, and so do the printed lines', async () => {
   for (const server of [WS1, WS2, WS3]) await on(server, block(`./inkmesh_${version}_amd64.deb`));
   await on(BALANCER, block('certbot haproxy'));
   await on(WS1, 'nft add table inet mine');
-  assert.equal(printedLines(await on(WS1, block('--balancer'))), block('scp -r'));
+  const [init, apply] = block('--balancer').split('\n');
+  assert.equal(printedLines(await on(WS1, init)), block('scp -r'));
   await on(WS1, block('scp -r'));
+  assert.equal(await on(WS2, 'grep -rlFf /etc/inkmesh/token.secret . || true; ls ws2/*.key 2>/dev/null || true'), '');
   assert.match(await on(WS2, block('--wait 120')), /^No problems/m);
+  assert.match(await on(WS1, apply), /ws2: nothing has changed[^]*No problems/);
 
   assert.equal(await on(WS1, 'nft list tables | sort'), 'table inet inkmesh\ntable inet mine\n');
   assert.equal(await on(WS2, 'cd /etc/inkmesh; stat -c "%n %a %U:%G" *'),
@@ -112,22 +112,22 @@ it('a publish needs a token', async () => {
 });
 
 it('the firewall admits only the servers, the balancer, and what the operator adds', async () => {
-  assert.match(await on(WS1, block(':9090\n')), /ws3/);
+  assert.match(await on(WS1, block(':11081\n')), /ws3/);
   await on(WS1, `inkmesh backup http://${WS2}:8081 backup`);
   // A counter behind the rules shows what they let through, without a wait for an answer that never comes.
   await on(WS2, `nft 'add table inet seen; add set inet seen ports { typeof ip saddr . tcp dport; flags dynamic; }
     add chain inet seen input { type filter hook input priority 10; }; add rule inet seen input add @ports { ip saddr . tcp dport }'`);
   const admitted = async (machine) => {
-    await on(machine, `for port in 8081 9081 9090 10081; do curl -s --max-time 0.3 http://${WS2}:$port >/dev/null || true; done
+    await on(machine, `for port in 8081 9081 11081 10081; do curl -s --max-time 0.3 http://${WS2}:$port >/dev/null || true; done
       curl -s http://${WS2}:22 || [ $? = 7 ]`);
     const seen = await on(WS2, 'nft list set inet seen ports');
-    return [22, 8081, 9081, 9090, 10081].filter((port) => new RegExp(`${machine} \\. ${port}\\b`).test(seen));
+    return [22, 8081, 9081, 10081, 11081].filter((port) => new RegExp(`${machine} \\. ${port}\\b`).test(seen));
   };
   assert.deepEqual(await admitted(STRANGER), [22]);
   await on(BALANCER, `curl -sf http://${WS2}:8081/healthz`);
   assert.deepEqual(await admitted(BALANCER), [22, 8081]);
   await on(WS2, block('firewall-prometheus.nft'));
-  await on(STRANGER, `curl -sf http://${WS2}:9090/metrics`);
+  await on(STRANGER, `curl -sf http://${WS2}:11081/metrics`);
 });
 
 it('on a server, the commands of an operator need no token, and the status no address', async () => {
@@ -151,6 +151,10 @@ it('a node is found by its address', async () => {
 
 it('HAProxy gets a renewed certificate', async () => {
   await on(BALANCER, 'certbot certonly --standalone --cert-name draw.example.org --domain draw.example.org; /etc/letsencrypt/renewal-hooks/deploy/*');
+  // HAProxy has port 80 by now.
+  assert.equal(await on(BALANCER, 'grep port /etc/letsencrypt/renewal/draw.example.org.conf'), 'http01_port = 8402\n');
+  assert.equal(await on(BALANCER, `mkdir /etc/letsencrypt/renewal-hooks/pre; touch /etc/letsencrypt/renewal-hooks/pre/stop_haproxy; sh balancer/install >/dev/null
+    grep -c port /etc/letsencrypt/renewal/draw.example.org.conf || rm -r /etc/letsencrypt/renewal-hooks/pre`), '0\n', 'with such a hook, Certbot keeps port 80');
   await eventually(STRANGER, 'curl -sf https://draw.example.org/healthz');
 });
 
@@ -165,12 +169,14 @@ it('install refuses the folder of another server, and keeps edits and secrets', 
 
   const secrets = () => on(WS3, 'cat /etc/inkmesh/ws3.key /etc/inkmesh/token.secret');
   const installed = await secrets();
-  assert.match(await on(WS3, 'echo other | tee ws3/ws3.key >ws3/token.secret; sh ws3/install 2>&1'), /ws3\.key differs .* was kept/);
+  await refused(WS3, 'echo other | tee ws3/ws3.key >ws3/token.secret; sh ws3/install', /correct the errors above/);
   assert.equal(await secrets(), installed);
+  await refused(WS3, 'cp -p /etc/inkmesh/token.secret kept; openssl rand -hex 32 >/etc/inkmesh/token.secret; sh ws3/install', /has never had/);
+  await on(WS3, 'cp -p kept /etc/inkmesh/token.secret');
 });
 
 it('adding a server from the wrong place harms no cluster', async () => {
-  const { code, stderr } = await attempt(WS2, block('10.0.0.10'));
+  const { code, stderr } = await attempt(WS2, addServer());
   assert.equal(code, 2);
   assert.match(stderr, /already belongs to the cluster draw\.example\.org/);
   await on(WS2, `${stderr.slice(stderr.indexOf('mkdir'))}inkmesh init draw.example.org | grep 'with 3 nodes'`);
@@ -184,10 +190,10 @@ it('adding a server from the wrong place harms no cluster', async () => {
 
 it('a server is added to the running cluster', async () => {
   await on(WS1, 'cp -r ws1 old');
-  const { stderr } = await attempt(WS1, printedLines(await on(WS1, block('10.0.0.10'))).match(/.*ws4\/install/)[0]);
+  const { stderr } = await attempt(WS1, printedLines(await on(WS1, addServer())).match(/.*ws4\/install/)[0]);
   assert.match(stderr, /this server belongs to another cluster/);
   await on(WS4, stderr.slice(stderr.indexOf('systemctl')));
-  await on(WS1, printedLines(await on(WS1, block('10.0.0.10'))));
+  await on(WS1, block('10.0.0.10'));
   assert.match(await on(WS4, block('--wait 120')), /^No problems[^]*ws4/m);
   await on(WS4, 'grep "# mine" /etc/inkmesh/cluster.yaml');
   await on(BALANCER, 'grep "# mine" /etc/haproxy/haproxy.cfg; grep "server ws4 10.0.0.10:8081" /etc/haproxy/haproxy.cfg');
@@ -220,9 +226,8 @@ it('a school goes from an empty server to the first class link', async () => {
   const [build, install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
   assert.deepEqual([build, more], ['scripts/package\n', []]);
   assert.ok(install.includes(`inkmesh_${version}_amd64.deb`));
-  const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts; HOME=$PWD\n${install}`);
-  assert.ok(install.includes(printedLines(output)), output);
-  assert.match(output, /^No problems/m);
+  const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts; HOME=$PWD\n${install.trimEnd()} --yes`);
+  assert.match(output, /No problems/);
 
   const [, token] = /^https:\/\/draw\.example\.org\/boards#sign-in=(\S+)\n$/.exec(await on(SCHOOL, invite));
   const channel = `drawing_${prefixOf(token)}maths`;

@@ -6,7 +6,7 @@ import { BoardWindow } from '../support/board.mjs';
 import { Window, launch, watch } from '../support/browser.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { PATIENCE_MS, until } from '../support/process.mjs';
-import { inkmeshReleased as released, withoutReleased as skip } from '../../compat/released.mjs';
+import { inkmeshReleased as released } from '../../compat/released.mjs';
 import { Splitter } from '../support/splitter.mjs';
 
 const isPage = ({ path }) => ['/', '/pad', '/mesh'].includes(path);
@@ -35,7 +35,6 @@ let gone;
 let browser;
 
 before(async () => {
-  if (skip) return;
   cluster = await Cluster.create({ nodes: 2 });
   [older, today] = cluster.nodes;
   older.program = released;
@@ -65,7 +64,7 @@ const WAYS = {
 };
 
 for (const [name, [choose, isWhole]] of Object.entries(WAYS)) {
-  test(`the board opens in the person's language when ${name}`, { skip }, async (context) => {
+  test(`the board opens in the person's language when ${name}`, async (context) => {
     const splitter = await Splitter.listen(choose);
     context.after(() => splitter.close());
     const window = await BoardWindow.open(browser, splitter.http, 'split', { query: '&stay=1#token=', locale: 'de-DE', wait: false });
@@ -79,7 +78,7 @@ for (const [name, [choose, isWhole]] of Object.entries(WAYS)) {
   });
 }
 
-test('the pad and the cluster page open when the page and its scripts come from different nodes', { skip }, async (context) => {
+test('the pad and the cluster page open when the page and its scripts come from different nodes', async (context) => {
   for (const [pages, others] of [[newer, older], [older, newer]]) {
     const splitter = await Splitter.listen((request) => (isPage(request) ? pages : others));
     context.after(() => splitter.close());
@@ -95,7 +94,7 @@ test('the pad and the cluster page open when the page and its scripts come from 
   }
 });
 
-test('a new node has each file of the pages of the release before, with the same content', { skip }, async () => {
+test('a new node has each file of the pages of the release before, with the same content', async () => {
   const waiting = ['', 'pad', 'mesh', 'text'];
   const seen = new Set(waiting);
   for (const file of waiting) {
@@ -116,7 +115,7 @@ test('a new node has each file of the pages of the release before, with the same
   assert.ok(waiting.length > 100, `${waiting.length} files`);
 });
 
-test('files are the same without compression, and no cache keeps the answer that one is missing', { skip }, async () => {
+test('files are the same without compression, and no cache keeps the answer that one is missing', async () => {
   const path = /assets\/main-\w+\.js/.exec((await httpGet(`${older.http}/`)).text)[0];
   const [packed, plain] = await Promise.all(['gzip', 'identity'].map(async (encoding) => {
     const answer = await fetch(`${today.http}/${path}`, { headers: { 'accept-encoding': encoding } });
@@ -129,7 +128,7 @@ test('files are the same without compression, and no cache keeps the answer that
 });
 
 // The German texts are parts that the page loads later.
-test('a page asks several times for a part, and offers to load again when no node has it any more', { skip }, async (context) => {
+test('a page asks several times for a part, and offers to load again when no node has it any more', async (context) => {
   let missing = Infinity; // so many further requests fail
   const splitter = await Splitter.listen(({ path }) => (/\/de-DE/.test(path) && missing-- > 0 ? gone : today));
   context.after(() => splitter.close());
@@ -146,7 +145,7 @@ test('a page asks several times for a part, and offers to load again when no nod
 });
 
 // Some browsers never request an address again after its import has failed. Here that holds in every browser.
-test('each script that a page loads later arrives although its first address keeps failing', { skip }, async (context) => {
+test('each script that a page loads later arrives although its first address keeps failing', async (context) => {
   const pages = await Promise.all(['/', '/pad'].map(async (path) => (await httpGet(today.http + path)).text));
   const atOnce = pages.join().replace(/<link rel="later"[^>]*>/g, '');
   const isLater = (path) => /^\/assets\/.*\.js$/.test(path) && !atOnce.includes(path.slice(1));

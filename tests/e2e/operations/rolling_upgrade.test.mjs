@@ -8,7 +8,7 @@ import { BoardWindow } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { inkmesh, projectRoot } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
-import { releasedExample, withoutReleased as skip } from '../../compat/released.mjs';
+import { releasedExample } from '../../compat/released.mjs';
 import { upgradeBehind } from './upgrade_scenario.mjs';
 
 const BALANCERS = [
@@ -19,20 +19,20 @@ const BALANCERS = [
 
 let browser;
 before(async () => {
-  if (!skip) browser = await launch();
+  browser = await launch();
 });
 after(() => browser?.close());
 
 /** Operators may still have the file of the release before. It needs a test of its own once today's file differs. */
 function filesOf(example) {
   const today = path.join(projectRoot, 'deploy', example);
-  const differs = !skip && !readFileSync(today).equals(readFileSync(releasedExample(example)));
+  const differs = !readFileSync(today).equals(readFileSync(releasedExample(example)));
   return [['', today], ...(differs ? [[' as the release before configured it', releasedExample(example)]] : [])];
 }
 
 for (const { name, start, example, failedMax } of BALANCERS) {
   for (const [how, file] of filesOf(example)) {
-    test(`people draw on, and pages open, behind ${name}${how}`, { skip }, async () => {
+    test(`people draw on, and pages open, behind ${name}${how}`, async () => {
       let window;
       /** A board opens while nodes of two releases run, and stores a shape when the last one is upgraded. */
       const afterNode = async (address, index) => {

@@ -219,9 +219,14 @@ it('with two secrets in the file, receivers with either accept the calls', async
   main.secret = secrets[1];
   await draw('drawing_rotated');
   await failsWith('main', /status 401/);
+  const before = (await ws1.status()).webhook_secrets.main;
   await writeSecrets(...secrets);
   await reload(mainHook());
   await main.hears('drawing_rotated');
+  await until('the nodes show the same new fingerprint', async () => {
+    const [first, second] = await Promise.all(cluster.nodes.map(async (node) => (await node.status()).webhook_secrets.main));
+    return first === second && first !== before;
+  });
   main.secret = secrets[0];
   await draw('drawing_old_secret');
   await main.hears('drawing_old_secret');

@@ -5,7 +5,7 @@ import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
 import { Editor, InkmeshClient } from '../../../web/client/inkmesh.js';
 import { Application, arrived } from '../../../web/test/socketio/application.mjs';
-import { change, format4, healthy, inkmeshReleased, installPackages, withoutReleased } from '../../compat/released.mjs';
+import { change, format4, healthy, inkmeshReleased, installPackages } from '../../compat/released.mjs';
 import { LANGUAGES, Library } from '../back_ends/libraries.mjs';
 import { STROKES, ageStore } from '../support/aged_store.mjs';
 import { startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
@@ -24,7 +24,7 @@ before(async () => {
     prepare: async ({ nodes, settings }) => {
       settings.replicas = 3;
       await ageStore(nodes[0]);
-      if (!withoutReleased) nodes[2].program = inkmeshReleased;
+      nodes[2].program = inkmeshReleased;
     },
   });
   [, node] = cluster.nodes;

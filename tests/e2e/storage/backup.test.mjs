@@ -1,4 +1,4 @@
-// A store is restored from a backup, with --restored as in docs/operating/backups.md and without it. Later strokes are not lost, no seq
+// A store is restored from a backup, with --restored as in docs/operating/copies.md and without it. Later strokes are not lost, no seq
 // is used twice, and histories are incomplete until the node has resynced with all others.
 import assert from 'node:assert/strict';
 import { cp, mkdir, rm } from 'node:fs/promises';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { watch } from 'node:fs';
+import { existsSync, watch } from 'node:fs';
 import { chown, cp, mkdir, readFile, readdir, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
@@ -195,8 +195,16 @@ describe('with one node', () => {
       assert.match((await exits(4, ['backup', '--check', folder])).stderr, /data\.mdb/);
       assert.match((await backUp(1, folder)).stderr, /data\.mdb/);
       await restore(folder, target, 1);
-      assert.deepEqual(await readdir(target.dataFolder), ['restoring']);
+      assert.ok(!existsSync(target.dataFolder));
       assert.equal(await hashOf(folder), hash);
+    }
+  });
+
+  it('a refused restore leaves nothing that keeps the node from starting', async (test) => {
+    const target = await newNode(test);
+    for (const folder of [newFolder(), path.dirname(earlier), node.dataFolder]) {
+      await restore(folder, target, 2);
+      assert.ok(!existsSync(target.dataFolder), folder);
     }
   });
 

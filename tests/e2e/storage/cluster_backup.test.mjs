@@ -1,4 +1,4 @@
-// docs/operating/backups.md with tokens, node keys and a balancer: what a backup contains, and each way to restore it. The tests build on each other.
+// docs/operating/backups.md and restore.md with tokens, node keys and a balancer: what a backup contains, and each way to restore it. The tests build on each other.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -108,10 +108,10 @@ async function assertFile(node, channel, name, bytes) {
 }
 
 /** Strokes are compared with all their fields. */
-async function assertRestored(nodes, { withHistory = nodes } = {}) {
+async function assertRestored(nodes) {
   for (const node of nodes) {
     assert.deepEqual(await pictureAt(node, 'plan'), expected.picture, node.id);
-    if (withHistory.includes(node)) assert.deepEqual(await historyAt(node), expected.history, node.id);
+    assert.deepEqual(await historyAt(node), expected.history, node.id);
     assert.deepEqual(await valuesAt(node, ROOM), { first: 1, second: 2 }, node.id);
     await assertFile(node, 'plan', files.image, IMAGE);
     await assertFile(node, 'only_a_file', files.unnamed, UNNAMED_FILE);
@@ -285,7 +285,7 @@ describe('a restore', () => {
     await startAll(other);
     assert.notEqual((await first.status()).cluster_id, clusterId);
     await destroyDisks([first]);
-    await assertRestored(rest, { withHistory: [] });
+    await assertRestored(rest);
   });
 
   it('beside a surviving disk keeps what is newer, the cluster id and the backup folder', async () => {

@@ -55,6 +55,36 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
   });
 }
 
+it('damage that awaits a copy is found again after a restart, and repaired without a reader', async () => {
+  const cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 2 } });
+  try {
+    const [first, second] = cluster.nodes;
+    const author = new Client({ urls: [cluster.urls[0]] });
+    await author.publish(CHANNEL, { text: 'ink-0!', points: textOfStoredSize(STROKE_BYTES) });
+    await author.close();
+    // After a whole scrub, the next regular one is a day away.
+    assert.equal((await run(inkmesh, ['verify', first.http])).code, 0);
+    await Promise.all(cluster.nodes.map((node) => node.stop()));
+    await damage(first, ['ink-0!']);
+    const reportsDamage = async () => (await first.status()).damaged_records === 1;
+    first.start();
+    await first.ready();
+    await fetch(`${first.http}/verify`, { method: 'POST', headers: { connection: 'close' } });
+    await until('the damage is found', reportsDamage);
+    await first.stop();
+    first.start();
+    await first.ready();
+    await until('the damage is found again', reportsDamage);
+    second.start();
+    await until('it is repaired', async () => {
+      const { repairs, problems } = await first.status();
+      return repairs === 1 && problems.length === 0;
+    });
+  } finally {
+    await cluster.stop();
+  }
+});
+
 it('an image whose stored copy is damaged is called stored only when it can be read', async () => {
   const cluster = await Cluster.start({ nodes: 1 });
   try {

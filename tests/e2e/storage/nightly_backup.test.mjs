@@ -1,19 +1,18 @@
-// The script of inkmesh-backup.service with real restic, and what `inkmesh status` and `inkmesh backup --check` say about backups.
+// What inkmesh-backup.service runs, with real restic, and what `inkmesh status` and `inkmesh backup --check` say about backups.
 // The tests of the script build on each other.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, chown, copyFile, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, chown, copyFile, mkdir, readFile, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { inkmeshReleased, withoutReleased } from '../../compat/released.mjs';
+import { inkmeshReleased } from '../../compat/released.mjs';
 import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
 import { Cluster, inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
 import { filesWith } from '../support/store_files.mjs';
 import { requireTokens } from '../support/tokens.mjs';
 
-const DAY_MS = 86_400_000;
 const SECRET = 'secret-3b9d';
 
 async function startCluster(options) {
@@ -70,8 +69,10 @@ describe('the nightly script', () => {
     await writeFile(path.join(bin, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     return bin;
   }
-  const daysLater = (days) =>
-    replacing('date', `[ "$*" = +%s ] && echo ${Math.floor((Date.now() + days * DAY_MS) / 1_000)} || exec /bin/date "$@"`);
+  /** A restic that dates its generations back. */
+  const daysAgo = (days) => replacing('restic', `[ "$1" != backup ] || set -- "$@" --time "$(date -d '${days} days ago' '+%F %T')"
+    exec /usr/bin/restic "$@"`);
+  const failsWith = async (cause) => assert.match((await statusOf(cluster, 'problems')).problems.join(), cause);
 
   /** Reads every blob of the repository, whether or not a generation uses it. */
   async function repositoryHas(text) {
@@ -98,17 +99,18 @@ describe('the nightly script', () => {
   after(() => cluster?.stop());
 
   it('needs only the cluster file, and can undo a delete 27 days later', async () => {
-    await nightly(0);
+    await nightly(0, { bin: await daysAgo(29) });
     assert.equal((await cluster.nodes[0].status()).backup.warn_after_s, 36 * 3_600);
+    assert.match((await statusOf(cluster, 'ok')).notes.join(), /stays on the disk of its own machine/);
     await call(cluster, 'DELETE', '/channels/plan');
-    await nightly(0, { bin: await daysLater(27) });
+    await nightly(0, { bin: await daysAgo(27) });
     assert.deepEqual(await filesWith(latest, [SECRET]), []);
     const old = path.join(cluster.folder, 'old');
     await succeeds('restic', 'restore', (await generations())[0], '--target', old);
     assert.ok((await exits(0, ['export', path.join(old, latest), 'plan'])).stdout.includes(SECRET));
   });
 
-  it('removes deleted bytes after 28 days even while backups fail, but keeps the newest generation and foreign snapshots', async () => {
+  it('removes deleted bytes after KEEP_DAYS even while backups fail, but keeps the newest generation and foreign snapshots', async () => {
     // restic would leave unused data that is less than 5 % of the repository, if it shares a large pack with data in use.
     const foreign = path.join(cluster.folder, 'foreign');
     await mkdir(foreign);
@@ -121,16 +123,11 @@ describe('the nightly script', () => {
     assert.ok(await repositoryHas(SECRET));
 
     await cluster.nodes[0].stop();
-    assert.match(await nightly(1, { bin: await daysLater(29) }), /no generation is saved/);
+    assert.match(await nightly(1, { KEEP_DAYS: '26' }), /no generation is saved/);
     await startAll(cluster);
     assert.deepEqual(await generations(), [newest]);
     assert.equal((await generations('other')).length, 1);
     assert.equal(await repositoryHas(SECRET), false);
-  });
-
-  it('saves a generation after the exit codes 4 and 5, and fails with them', async () => {
-    for (const code of [4, 5]) await nightly(code, { bin: await replacing('inkmesh', `[ "$2" = --check ] || exit ${code}`) });
-    assert.equal((await generations()).length, 3);
   });
 
   it('keeps the last generation from before a long pause', async () => {
@@ -141,9 +138,10 @@ describe('the nightly script', () => {
   });
 
   it('ends a step that hangs', async () => {
-    const bin = await replacing('inkmesh', 'exec sleep infinity');
-    await writeFile(path.join(bin, 'restic'), '#!/bin/sh\n', { mode: 0o755 });
-    assert.match(await nightly(1, { bin, TIME_LIMIT: '1s' }), /inkmesh .*has not ended within/);
+    const holder = new Child('flock', ['--no-fork', latest, 'sh', '-c', 'echo locked; exec sleep infinity']);
+    await until('the folder is locked', () => holder.stdout.includes('locked'));
+    const log = await nightly(1, { bin: await replacing('restic', 'exec sleep infinity'), TIME_LIMIT: '1s' }).finally(() => holder.stop());
+    assert.match(log, /inkmesh backup has not ended within[^]*restic .* has not ended within/);
   });
 
   it('refuses wrong settings before it changes anything', async () => {
@@ -153,6 +151,56 @@ describe('the nightly script', () => {
 
   it('asks for the old password on a new server', async () => {
     assert.match(await nightly(1, { RESTIC_PASSWORD_FILE: path.join(cluster.folder, 'new.password') }), /copy the password .* to .*new\.password/);
+  });
+
+  it('counts a backup only once it is saved, and the status has the cause of a failure', async () => {
+    const age = async () => (await cluster.nodes[0].get('/metrics')).text.match(/^inkmesh_backup_time_seconds .*/m)[0];
+    const saved = await age();
+    await nightly(1, { bin: await replacing('restic', '[ "$1" != backup ] && exec /usr/bin/restic "$@"') });
+    assert.equal(await age(), saved);
+    await failsWith(/restic could not save/);
+    assert.match((await cluster.nodes[0].get('/metrics')).text, /^inkmesh_backup_nightly_time_seconds \d{10}$[^]*^inkmesh_backup_nightly_failed 1$/m);
+  });
+
+  it('creates no second repository while the share is not mounted', async () => {
+    const [share, away] = ['share', 'away'].map((name) => path.join(cluster.folder, name));
+    const RESTIC_REPOSITORY_FILE = path.join(cluster.folder, 'repository.txt');
+    await writeFile(RESTIC_REPOSITORY_FILE, `${share}/inkmesh\n`);
+    const onShare = { RESTIC_REPOSITORY: '', RESTIC_REPOSITORY_FILE };
+    await nightly(0, onShare);
+    await rename(share, away);
+    await mkdir(share);
+    await nightly(1, onShare);
+    assert.deepEqual(await readdir(share), []);
+    await failsWith(/repository is missing/);
+
+    // As release 0.5.0 has left it: a repository below the mount point, and no record of the right one.
+    await succeeds('restic', 'init', '--repo', `${share}/inkmesh`);
+    await succeeds('restic', 'snapshots', '--repo', `${share}/inkmesh`);
+    assert.match(await nightly(1, onShare), /not the repository that has the earlier generations/);
+    await rm(share, { recursive: true });
+    await rename(away, share);
+    await rm(path.join(folder, 'repositories'));
+    const [, stray] = /saved a generation[^]*mount that, and repeat[^]*delete (\S+)/.exec(await nightly(1, onShare));
+    await failsWith(/another repository/);
+    await rm(stray, { recursive: true });
+  });
+
+  it("adds the operator's password to a repository that 0.5.0 has made with its own, and any machine can then check it", async () => {
+    const elsewhere = { ...env, FOLDER: path.join(cluster.folder, 'elsewhere'), RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'kept elsewhere' };
+    assert.match((await exits(4, ['backup', '--check-generation'], elsewhere)).stderr, /CANNOT BE READ.*password/);
+    const kept = (await generations()).length;
+    // The operator has moved the folder to a larger disk.
+    await rename(latest, `${latest}.moved`);
+    await symlink(`${latest}.moved`, latest);
+    assert.match(await nightly(0, { RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'kept elsewhere' }), /RESTIC_PASSWORD DID NOT OPEN/);
+    assert.equal((await generations()).length, kept + 1);
+    assert.match((await statusOf(cluster, 'ok')).notes.join(), /RESTIC_PASSWORD did not open/);
+    assert.match(await nightly(1, { RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'mistyped' }), /does not open the repository/);
+    await rm(latest);
+    await rename(`${latest}.moved`, latest);
+    const byCommand = { ...elsewhere, RESTIC_PASSWORD: '', RESTIC_PASSWORD_COMMAND: 'echo kept elsewhere' };
+    assert.match((await exits(0, ['backup', '--check-generation', '--max-age', '1h'], byCommand)).stdout, /checksums +all correct/);
   });
 
   it('names the backup if a command is given a folder beside or above it', async () => {
@@ -168,7 +216,7 @@ describe('the nightly script', () => {
     await startAll(cluster);
     assert.match(await nightly(2), /inkmesh restore[^]*move this one aside/);
     assert.ok(bytes.equals(await readFile(path.join(latest, 'data.mdb'))));
-    assert.match((await statusOf(cluster, 'problems')).problems.join(), /Backups have stopped. No backup of this cluster/);
+    await failsWith(/Backups have stopped. No backup of this cluster/);
 
     await exits(0, ['restore', latest, cluster.nodes[0].http, '--config', cluster.configFile]);
     await rename(latest, `${latest}.old`);
@@ -218,8 +266,16 @@ describe('the command', () => {
     }
     await until('the status warns', async () => /^Backups have stopped/.test((await statusOf(cluster, 'problems')).problems[0]));
     await statusOf(cluster, 'ok', '--one');
+    const emptied = cluster.nodes[0];
+    await emptied.stop();
+    await emptied.removeData();
+    emptied.start();
+    await cluster.ready();
+    await until('a node with a new disk learns it from a peer', async () => (await emptied.status()).backup.warn_after_s === 1);
     await backUp();
     assert.equal((await cluster.nodes[1].status()).backup.warn_after_s, 1, 'a run by hand does not end the warnings');
+    await exits(2, ['backup', '--config', cluster.configFile, path.join(folder, 'mis', 'typed'), '--warn-after', 'never']);
+    assert.equal((await cluster.nodes[1].status()).backup.warn_after_s, 1, 'nor does a refused one');
     await backUp('--warn-after', 'never');
     await statusOf(cluster, 'ok');
   });
@@ -259,15 +315,14 @@ describe('the command', () => {
     await asUser(0, volume);
   });
 
-  it('reaches the other nodes through a node of the last release', { skip: withoutReleased }, async () => {
+  it('reaches the other nodes through a node of the last release', async () => {
     const [old, current] = cluster.nodes;
     await old.stop();
     old.program = inkmeshReleased;
     await startAll(cluster);
     const { stderr } = await asAdmin(cluster, 0, 'backup', old.http, folder, '--warn-after', '2h');
     assert.doesNotMatch(stderr, /may not know/);
-    assert.equal((await old.status()).backup, undefined);
-    assert.equal((await current.status()).backup.warn_after_s, 7_200);
+    for (const node of [old, current]) assert.equal((await node.status()).backup.warn_after_s, 7_200, node.id);
     assert.equal(ofBackups((await statusOf(cluster, 'ok')).notes).length, 1);
   });
 });

@@ -94,6 +94,37 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     await expectWarning(cluster, false);
   });
 
+  it("ends that warning with a lost node's old store, but with no folder that cannot have the strokes", async (test) => {
+    const [cluster, other] = await Promise.all([startCluster(test), startCluster(test, { nodes: 1 })]);
+    const [first, second, survivor] = cluster.nodes;
+    const copyOf = async (node, name) => {
+      await node.stop();
+      await cp(node.dataFolder, path.join(cluster.folder, name), { recursive: true });
+      await startAll(cluster);
+      return path.join(cluster.folder, name);
+    };
+    const early = await copyOf(first, 'early');
+    for (const channel of DRAWINGS) await draw(first, channel, 'before');
+    const old = await copyOf(first, 'old');
+    const surviving = await copyOf(survivor, 'surviving');
+    await destroyDisks([first, second]);
+    await startAll(cluster);
+    await expectWarning(cluster, true);
+    const refilled = await copyOf(second, 'refilled');
+    for (const [folder, reason] of [[surviving, /a store of ws3/], [refilled, /from after a loss/], [early, /an early copy/]]) {
+      const { stderr } = await restore(cluster, 5, folder);
+      assert.match(stderr, reason);
+      assert.match(stderr, /inkmesh give-up \S+ --disk-loss/);
+    }
+    await draw(other.nodes[0], 'foreign', 'stroke');
+    assert.match((await restore(cluster, 0, await backUp(other), '--yes')).stderr, /the warning about lost disks stays/);
+    await expectWarning(cluster, true);
+
+    assert.match((await restore(cluster, 0, old)).stderr, /the warning about lost disks has ended/);
+    await expectWarning(cluster, false);
+    for (const channel of DRAWINGS) assert.deepEqual(await dataIn(survivor, channel), ['before'], channel);
+  });
+
   it('fills an empty cluster without a question, and continues after a kill', async (test) => {
     const cluster = await startCluster(test);
     const [node] = cluster.nodes;

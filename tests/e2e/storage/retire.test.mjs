@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
 import { asAdmin, dataIn, draw, startCluster } from '../support/merges.mjs';
 import { until } from '../support/process.mjs';
+import { ask } from '../support/revocations.mjs';
 import { damage, textOfStoredSize } from '../support/store_files.mjs';
 import { reloadAll } from '../support/waits.mjs';
 
@@ -70,6 +71,45 @@ describe('inkmesh retire', { concurrency: 2 }, () => {
     assert.ok(!existsSync(removed.dataFolder));
     await first.kill();
     for (const channel of DRAWINGS) assert.deepEqual(await dataIn(second, channel), ['the only copy']);
+  });
+
+  it('loses no erased stroke, whether its node has left or was removed while it was down', async (test) => {
+    const cluster = await startCluster(test, { settings: { replicas: 1, ack: 1, storage: { compact_after_minutes: 0 } } });
+    const [staying, leaving, dead] = cluster.nodes;
+    // The node is the only home of some of these drawings.
+    const eraseAt = (node) =>
+      Promise.all(DRAWINGS.map(async (drawing) => {
+        const channel = `${node.id}_${drawing}`;
+        const { origin, seq } = await draw(node, channel, 'erased');
+        await draw(node, channel, 'kept', { [origin]: [[seq, seq]] });
+        await until(`${node.id} has compacted ${channel}`, async () => (await dataIn(node, channel)).length === 1);
+      }));
+    const historiesWithErased = async (node) => {
+      const histories = await Promise.all(DRAWINGS.map((drawing) =>
+        until(`the history of ${drawing} is complete`, async () => {
+          const { text } = await ask(staying, `/channels/${node.id}_${drawing}/strokes?removed=1`, cluster.adminToken);
+          return JSON.parse(text).complete && text;
+        })));
+      return histories.filter((text) => text.includes('"erased"')).length;
+    };
+
+    await eraseAt(dead);
+    await dead.stop();
+    await removeFromFile(cluster, dead);
+    await until('the change waits', async () => (await staying.status()).list_change.missing.length === 1);
+    await asAdmin(cluster, 0, 'give-up', staying.http, dead.id, '--yes');
+    await asAdmin(cluster, 0, 'status', staying.http, '--wait', '55');
+    assert.ok((await historiesWithErased(dead)) < DRAWINGS.length);
+    await retire(cluster, 0, '--node', dead.id);
+    assert.equal(await historiesWithErased(dead), DRAWINGS.length);
+
+    await eraseAt(leaving);
+    await cluster.writeList([staying]);
+    await reloadAll([staying, leaving]);
+    await until('it has left', async () => (await leaving.status()).list_change.stage === 'left');
+    assert.equal(await historiesWithErased(leaving), DRAWINGS.length, 'even before the retirement');
+    await retire(cluster, 0, '--node', leaving.id);
+    for (const node of [dead, leaving]) assert.equal(await historiesWithErased(node), DRAWINGS.length);
   });
 
   it('erases the old store of a node that runs on another machine', async (test) => {

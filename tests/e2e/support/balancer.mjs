@@ -47,6 +47,9 @@ async function writeShipped(name, cluster, changes) {
     text = text.replaceAll(from, to);
   };
   for (const [from, to] of changes(port)) replace(from, to);
+  // Files of earlier releases have no redirect. Only root may use HAProxy's jail.
+  text = text.replace(/(?<=^ +(bind|listen) ):?80\b/m, `127.0.0.1:${await freePort()}`);
+  if (process.getuid() !== 0) text = text.replace(/^ +(user|group|chroot) .*\n/gm, '');
   cluster.nodes.forEach((node, i) => replace(`127.0.0.1:${8081 + i}`, `127.0.0.1:${node.port}`));
   const file = path.join(cluster.folder, `${port}-${path.basename(name)}`);
   await writeFile(file, text);

@@ -9,6 +9,7 @@ import { PATIENCE_MS, patience, whileOpen, within } from './process.mjs';
  * @property {any} message The message of the WebSocket protocol.
  * @property {string} text Its JSON, as it was sent.
  * @property {string} [id] The cursor after this event, as JSON.
+ * @property {string} [name] In the plain form, the event's name. A stroke has none.
  */
 
 const TYPES_WITH_ID = ['subscribed', 'stroke', 'strokes', 'live'];
@@ -29,20 +30,43 @@ export class EventParser {
    */
   push(bytes) {
     const blocks = (this.rest + this.#decoder.decode(bytes, { stream: true })).split('\n\n');
-    this.rest = blocks.pop() ?? '';
-    return blocks.flatMap((block) => this.#parse(block));
+    const unfinished = blocks.pop() ?? '';
+    const events = blocks.map((block) => this.parse(this.#takeLeadingLines(block)));
+    this.rest = this.#takeLeadingLines(unfinished);
+    return events;
   }
 
-  /** @param {string} block */
-  #parse(block) {
-    const [, comment, retry, text, id] = /^(?:(:[^\r\n]*)|retry: (\d+)|data: ([^\r\n]+)(?:\nid: ([^\r\n\0]+))?)$/.exec(block)
-      ?? assert.fail(`not an event, a comment or a retry field: ${JSON.stringify(block.slice(0, 300))}`);
-    if (comment) ++this.comments;
-    if (retry) this.retryMs = Number(retry);
-    if (!text) return [];
+  /** Notes the comments and `retry` fields before an event, and returns the text after them. @param {string} block */
+  #takeLeadingLines(block) {
+    const [lines] = /** @type {RegExpExecArray} */ (/^(?:(?::[^\r\n]*|retry: \d+)\n)*/.exec(block));
+    for (const line of lines.split('\n')) {
+      if (line.startsWith(':')) ++this.comments;
+      else if (line) this.retryMs = Number(line.slice('retry: '.length));
+    }
+    return block.slice(lines.length);
+  }
+
+  /** Every block must have data, because some clients dispatch a message at each empty line. @param {string} block */
+  parse(block) {
+    const [, text, id] = /^data: ([^\r\n]+)(?:\nid: ([^\r\n\0]+))?$/.exec(block)
+      ?? assert.fail(`an empty line follows what is not an event: ${JSON.stringify(block.slice(0, 300))}`);
     const message = JSON.parse(text);
     assert.equal(id !== undefined, TYPES_WITH_ID.includes(message.type), `whether a ${message.type} event has an id`);
-    return [{ message, text, id }];
+    return { message, text, id };
+  }
+}
+
+/** The same for the plain form. A stroke's `text` is its data, and its `message` has the type `message`, as in an EventSource. */
+class PlainParser extends EventParser {
+  /** @param {string} block */
+  parse(block) {
+    const [, name, lines, id] = /^(?:event: (\w+)\n)?(data:[^\r\n]*(?:\ndata:[^\r\n]*)*)(?:\nid: ([^\r\n\0]+))?$/.exec(block)
+      ?? assert.fail(`an empty line follows what is not an event: ${JSON.stringify(block.slice(0, 300))}`);
+    const text = lines.split('\n').map((line) => line.replace(/^data: ?/, '')).join('\n');
+    if ([undefined, 'subscribed', 'live'].includes(name)) assert.ok(id, `an event has no id: ${block.slice(0, 300)}`);
+    const message = { type: name ?? 'message', ...(name && JSON.parse(text)) };
+    assert.equal(message.type, name ?? 'message');
+    return { name, message, text, id };
   }
 }
 
@@ -90,11 +114,13 @@ export class EventStream {
    * @param {number} [options.cutAfter] Destroys the connection after exactly this many bytes of the response, including its head.
    * @param {net.Socket} [options.socket] The `socket` of a finished long poll, to use it again.
    * @param {string} [options.ca] For https: the certificate to trust.
+   * @param {boolean} [options.plain] The stream must have the plain form.
    */
-  static async open(url, { headers = {}, version = '1.1', cutAfter = Infinity, socket, ca } = {}) {
+  static async open(url, { headers = {}, version = '1.1', cutAfter = Infinity, socket, ca, plain = false } = {}) {
     const { protocol, host, hostname, port, pathname, search } = new URL(url);
     const address = { host: hostname, port: Number(port) };
     const stream = new EventStream(socket ?? (protocol === 'https:' ? tls.connect({ ...address, ca }) : net.connect(address)), cutAfter);
+    if (plain) stream.parser = new PlainParser();
     const lines = Object.entries({ Host: host, ...headers }).map(([name, value]) => `${name}: ${value}\r\n`);
     stream.socket.write(`GET ${pathname}${search} HTTP/${version}\r\n${lines.join('')}\r\n`);
     await stream.#until('the head of the response', () => stream.status !== 0 || stream.#isOver);
@@ -153,6 +179,11 @@ export class EventStream {
   /** The strokes, removals and gaps so far. */
   get entries() {
     return this.events.flatMap((event) => entriesOf(event.message));
+  }
+
+  /** In the plain form: the data of the strokes so far. */
+  get texts() {
+    return this.events.filter((event) => !event.name).map((event) => event.text);
   }
 
   /**

@@ -4,7 +4,9 @@
 // line of JSON on its connections and ends. With 0 seconds it prints the line and goes on flooding until it is killed.
 // Event streams take part in some kinds: see stream_floods.mjs.
 // It is a separate process so that it does not slow down the normal clients.
+import { randomBytes } from 'node:crypto';
 import { Raw, frame, opcode } from './attack.mjs';
+import { HEADERS, handshakeHeaders, usable } from './flood_link.mjs';
 import { sleep } from './process.mjs';
 import { resetSocket } from './reset.mjs';
 import { streamFloods } from './stream_floods.mjs';
@@ -39,7 +41,7 @@ async function connect(open, counts = tally) {
   }
   return undefined;
 }
-const webSocket = (path = '/ws', counts) => connect(() => Raw.webSocket(port, { from, path }), counts);
+const webSocket = (path = '/ws', counts) => connect(() => Raw.webSocket(port, { from, path, headers: handshakeHeaders(path) }), counts);
 const tcp = () => connect(() => Raw.connect(port, { from }));
 
 /** Opens `wanted` connections with `open(number)`, some at a time. */
@@ -131,7 +133,7 @@ async function pourUntilClosed(open, bytes, begin) {
 
 const times = (number, make) => Buffer.concat(Array.from({ length: number }, (_, i) => make(i)));
 const many = (one, number) => times(number, () => one);
-const text = (message) => frame(opcode.text, JSON.stringify(message), { zeroKey: true });
+const text = (message) => frame(opcode.text, JSON.stringify({ ...message, channel: message.channel && usable(message.channel) }), { zeroKey: true });
 const subscribe = (channel, start = { live: true }) => text({ type: 'subscribe', id: 1, channel, ...start });
 const unsubscribe = (channel) => text({ type: 'unsubscribe', id: 2, channel });
 const publish = (channel, op, data, more) => text({ type: 'publish', id: 1, channel, op, data, ...more });
@@ -169,8 +171,8 @@ const floods = {
   small_fragments: () => pourUntilClosed(client, many(frame(opcode.continuation, 'x', { fin: false }), 5_000),
     frame(opcode.text, '"', { fin: false })),
   bodies: () => pourUntilClosed(tcp, Buffer.alloc(1 << 20, 'x'),
-    'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 30000000\r\n\r\n'),
-  pipelined_history: () => pourSame(tcp, many(Buffer.from('GET /channels/heavy/strokes HTTP/1.1\r\nHost: x\r\n\r\n'), 200)),
+    `POST /channels/${usable('c')}/strokes HTTP/1.1\r\n${HEADERS}Content-Length: 30000000\r\n\r\n`),
+  pipelined_history: () => pourSame(tcp, many(Buffer.from(`GET /channels/heavy/strokes HTTP/1.1\r\n${HEADERS}\r\n`), 200)),
   pipelined_page: () => pourSame(tcp, many(Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), 200)),
   /** Each answer closes its connection, so the next question comes on a new one. */
   status: () => Promise.all(Array.from({ length: count }, (_, i) => repeat(5, async () => {
@@ -217,7 +219,7 @@ const floods = {
     const all = await openAll();
     await repeat(12, async (round) => {
       await tell(all, (number) => frame(opcode.text,
-        `{"type":"subscribe","id":1,"channel":"cursors_${unique}_${number}_${round}","cursor":${cursor}}`, { zeroKey: true }));
+        `{"type":"subscribe","id":1,"channel":"${usable(`cursors_${unique}_${number}_${round}`)}","cursor":${cursor}}`, { zeroKey: true }));
       await sleep(round < 12 ? 0 : 60);
       return round < 250;
     });
@@ -250,6 +252,12 @@ const floods = {
   async large_strokes() {
     const data = 'x'.repeat(60_000);
     await pour(await openAll(), (number, round) => publish(`large_${number}`, round + 1, data), { pauseMs: 5 });
+  },
+  /** Uploads one new file of 2 MB after the other. */
+  async files() {
+    const bytes = randomBytes(2_000_000);
+    const head = Buffer.from(`POST /channels/${usable('photos')}/files HTTP/1.1\r\n${HEADERS}Content-Length: ${bytes.length + 8}\r\n\r\n`);
+    await pour(await openAll(tcp), () => Buffer.concat([head, randomBytes(8), bytes]), { rounds: 2 });
   },
   /** Connects and disconnects, often during the handshake. */
   churn: () => Promise.all(Array.from({ length: count }, () => repeat(12, async (round) => {

@@ -1,5 +1,6 @@
 // A node under the floods of flooder.mjs, and the normal clients that it must serve meanwhile.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -54,6 +55,7 @@ export const FLOODS = [
   { kind: 'many_drawings', few: 20, many: 200, growthMib: 400 },
   { kind: 'new_drawings', few: 10, many: 100, growthMib: 250 },
   { kind: 'large_strokes', few: 3, many: 20, growthMib: 250 },
+  { kind: 'files', few: 2, many: 20, growthMib: 250 },
   // The same with documents of Yjs.
   { kind: 'yjs_edits', few: 2, many: 20 },
   { kind: 'yjs_cursors', few: 4, many: 20 },
@@ -85,12 +87,17 @@ export async function fillForFloods(cluster) {
   writer.leave();
 }
 
-/** A new client opens a small drawing at the flooded node. Resolves with the time in ms. @param {Cluster} cluster */
+/**
+ * A new client opens a small drawing at the flooded node, and starts a new one. Resolves with the time in ms.
+ * @param {Cluster} cluster
+ */
 export async function newcomer(cluster) {
   const begin = performance.now();
   const wire = await Wire.open(cluster.nodes[0].ws, { hello: 'newcomer' });
   wire.send({ type: 'subscribe', id: 1, channel: 'small' });
   await wire.strokes('small', 1);
+  const answer = await wire.ask({ type: 'publish', id: 2, channel: `of_newcomer_${randomUUID()}`, op: 1, data: 'x' });
+  assert.equal(answer.type, 'ack', answer.text);
   const ms = performance.now() - begin;
   await wire.close();
   return ms;

@@ -1,4 +1,5 @@
 // The event streams in the floods of flooder.mjs. Each function runs beside the flood of the same name, and aims at the same limit.
+import { HEADERS, usable } from './flood_link.mjs';
 import { sleep } from './process.mjs';
 import { resetSocket } from './reset.mjs';
 
@@ -23,8 +24,12 @@ const END = '\r\n0\r\n\r\n';
 const ORIGINS_MAX = 30_000;
 
 /** @param {string} channel @param {string} [query] @param {string} [lastId] */
-export const eventsRequest = (channel, query = '', lastId = undefined) =>
-  `GET /channels/${channel}/events?${query} HTTP/1.1\r\nHost: x\r\n${lastId ? `Last-Event-ID: ${lastId}\r\n` : ''}\r\n`;
+export function eventsRequest(channel, query = '', lastId = undefined) {
+  // In place of an empty drawing, the large one must not be replayed.
+  const skips = usable(channel) !== channel && !lastId && !query.includes('live=');
+  const start = `GET /channels/${usable(channel)}/events?${skips ? 'live=1&' : ''}${query} HTTP/1.1`;
+  return `${start}\r\n${HEADERS}${lastId ? `Last-Event-ID: ${lastId}\r\n` : ''}\r\n`;
+}
 
 /**
  * Sends a request, and keeps only the first and last bytes of the answer. Resolves with its status once `mark` has arrived, or at once
@@ -128,7 +133,8 @@ export function streamFloods({ count, tcp, client, openAll, repeat, pour, tell, 
     async ahead() {
       const channel = `long_ids_${unique}`;
       const request = eventsRequest(channel, '', longId(6_000));
-      const [first] = await openDeaf(40, () => request);
+      // A link's drawing has the strokes of earlier floods, whose ids alone would take gigabytes before `live`.
+      const [first] = await openDeaf(40, () => request, usable(channel) === channel ? '"live"' : '"subscribed"');
       first.readOn();
       const author = await client();
       if (!author) throw new Error('the author cannot connect');

@@ -1,6 +1,7 @@
 // The floods of flooder.mjs for documents of Yjs. The clients from npm are too slow for them, so their messages are made here.
 import { randomBytes } from 'node:crypto';
 import { frame, opcode } from './attack.mjs';
+import { usable } from './flood_link.mjs';
 
 /** @typedef {import('./attack.mjs').Raw} Raw */
 
@@ -37,10 +38,12 @@ const edit = (update) => message(joined([0, 2], sized(update)));
 /** @param {number} client @param {number} clock @param {object} state */
 const cursor = (client, clock, state) =>
   message(joined([1], sized(joined([1], varint(client), varint(clock), sized(JSON.stringify(state))))));
+/** For a client of y-websocket. @param {string} room */
+const pathOf = (room) => `/yjs/${usable(room)}`;
 /** Opens a room, for a client of Hocuspocus. @param {string} room */
-const openRoom = (room) => message(joined(sized(room), [2, 0, 0]));
+const openRoom = (room) => message(joined(sized(usable(room)), [2, 0, 0]));
 /** @param {string} room */
-const closeRoom = (room) => message(joined(sized(room), [7, 0]));
+const closeRoom = (room) => message(joined(sized(usable(room)), [7, 0]));
 
 /** Reads the frames that a node sends, and sends the cursors of others back, as clients of Yjs do. @param {Raw} raw */
 function sendCursorsBack(raw) {
@@ -86,11 +89,11 @@ export function yjsFloods({ open, pour, tell, askAndStopReading }) {
 
   return {
     /** Edits far above the limit, by clients that read nothing. */
-    yjs_edits: async () => pour(deaf(await open(() => '/yjs/flooded')), (i) => times(100, () => type(i, 'x'.repeat(100))), { rounds: 22 }),
+    yjs_edits: async () => pour(deaf(await open(() => pathOf('flooded'))), (i) => times(100, () => type(i, 'x'.repeat(100))), { rounds: 22 }),
     /** Cursors without a pause, in the text in which others type. */
-    yjs_cursors: async () => pour(await open(() => '/yjs/typed'), (i) => times(50, () => cursor(clientOf(i), ++serial, { at: 'x'.repeat(1_000) }))),
+    yjs_cursors: async () => pour(await open(() => pathOf('typed')), (i) => times(50, () => cursor(clientOf(i), ++serial, { at: 'x'.repeat(1_000) }))),
     /** Each of these clients invents people, with cursors as large as they may be. */
-    yjs_strangers: async () => pour(await open(() => '/yjs/typed'), () => times(10, () => cursor(++serial, 1, { at: 'x'.repeat(16_000) }))),
+    yjs_strangers: async () => pour(await open(() => pathOf('typed')), () => times(10, () => cursor(++serial, 1, { at: 'x'.repeat(16_000) }))),
     /** Clients ask again and again what they lack of a large document, and read nothing. */
     async yjs_questions() {
       const all = deaf(await open(() => '/yjs/heavy'));
@@ -107,7 +110,7 @@ export function yjsFloods({ open, pour, tell, askAndStopReading }) {
     /** Images of 2 MB, at the allowed rate. */
     async yjs_images() {
       const bytes = randomBytes(2_000_000);
-      await pour(await open((i) => `/yjs/images_${i % 4}`), (i) => edit(image(++serial, `${i}`, bytes)), { rounds: 1, pauseMs: 150 });
+      await pour(await open((i) => pathOf(`images_${i % 4}`)), (i) => edit(image(++serial, `${i}`, bytes)), { rounds: 1, pauseMs: 150 });
     },
     /** Each connection opens 256 new documents, as after a mass reconnect. */
     yjs_documents: async () => tell(await open(() => '/yjs'), (i) => times(256, (j) => openRoom(`${process.pid} ${i} ${j}`))),
@@ -121,7 +124,7 @@ export function yjsFloods({ open, pour, tell, askAndStopReading }) {
       ),
     /** A crowd in one text: everybody moves a cursor ten times a second, and every tenth person types. */
     async yjs_crowd() {
-      const all = await open(() => '/yjs/typed');
+      const all = await open(() => pathOf('typed'));
       for (const raw of all) sendCursorsBack(raw);
       await tell(all, () => syncStep1([]));
       /** @param {number} i @param {number} round */

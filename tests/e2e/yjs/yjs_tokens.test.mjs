@@ -386,6 +386,7 @@ describe('tokens of Yjs clients', () => {
       await setAuth({ anonymous: '{"yjs:other": read}' });
       await Promise.all(rooms.map(async ({ client, owner, page }) => {
         await assertShutOut(client, page, owner, /may not (read|open)/);
+        if (Y_WEBSOCKET.includes(client)) assert.equal(page.closes[0].code, 4403, client);
         leave(page, owner);
       }));
       const late = openPage('y-websocket-3.1', node, 'public');

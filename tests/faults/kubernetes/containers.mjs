@@ -2,20 +2,25 @@
 import assert from 'node:assert/strict';
 import { chmod, chown, mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { unpackProgram } from '../../compat/released.mjs';
+import { keptRelease, latest } from '../../compat/released.mjs';
 import { inkmesh, projectRoot } from '../../e2e/support/cluster.mjs';
 import { Child, run } from '../../e2e/support/process.mjs';
 
 const ENTRYPOINT = '/usr/bin/inkmesh';
-/** The tag that stands for the release in tests/compat. Any other one is the program under test. */
+/** The tags that stand for releases in tests/compat. Any other one is the program under test. */
 export const RELEASED_TAG = 'released';
+export const KEPT_TAG = 'released-0.4.0';
+
+/** The program behind a tag, without the script that starts a kept one, and the environment in which it finds its libraries. */
+function programOf(tag) {
+  if (tag !== KEPT_TAG) return { program: tag === RELEASED_TAG ? latest.program : inkmesh, env: {} };
+  const { home } = keptRelease('0.4.0');
+  return { program: `${home}/usr/libexec/inkmesh`, env: { LD_LIBRARY_PATH: `${home}/usr/lib/x86_64-linux-gnu` } };
+}
 
 /** Builds the files of deploy/Containerfile. Returns {root, env}. */
-async function buildImage(folder, isReleased) {
-  const deb = `${folder}-package`;
-  if (isReleased) await unpackProgram(deb);
-  const program = isReleased ? `${deb}/usr/libexec/inkmesh` : inkmesh;
-  const env = isReleased ? { LD_LIBRARY_PATH: `${deb}/usr/lib/x86_64-linux-gnu` } : {};
+async function buildImage(folder, tag) {
+  const { program, env } = programOf(tag);
   const { code, stderr } = await run(path.join(projectRoot, 'deploy/container-files'), [program, folder], { env });
   assert.equal(code, 0, stderr);
   const root = path.join(folder, 'root');
@@ -32,9 +37,9 @@ export class Containers {
   }
 
   #image(name) {
-    const isReleased = name.endsWith(`:${RELEASED_TAG}`);
-    const folder = path.join(this.lab.folder, isReleased ? 'released-image' : 'image');
-    if (!this.#images.has(folder)) this.#images.set(folder, buildImage(folder, isReleased));
+    const tag = [RELEASED_TAG, KEPT_TAG].find((each) => name.endsWith(`:${each}`));
+    const folder = path.join(this.lab.folder, tag ? `${tag}-image` : 'image');
+    if (!this.#images.has(folder)) this.#images.set(folder, buildImage(folder, tag));
     return this.#images.get(folder);
   }
 

@@ -14,7 +14,7 @@ import { Feed } from '../workloads/feed.mjs';
 import { Notes } from '../workloads/notes.mjs';
 import { Removals } from '../workloads/removals.mjs';
 import { Revocations } from '../workloads/revocations.mjs';
-import { RELEASED_TAG } from './containers.mjs';
+import { KEPT_TAG, RELEASED_TAG } from './containers.mjs';
 import { Manifests } from './manifests.mjs';
 import { JOBS, StatefulSet } from './stateful_set.mjs';
 import { STEPS } from './steps.mjs';
@@ -56,7 +56,8 @@ export class KubernetesRun extends Run {
     const manifests = await Manifests.copyTo(this.lab.folder);
     this.manifests = manifests;
     if (this.mistake.without) await manifests.edit('inkmesh.yaml', this.mistake.without, '');
-    if (this.mistake.isReleased || this.steps.includes('upgrade')) await this.setImageTag(RELEASED_TAG);
+    if (this.mistake.isReleased) await this.setImageTag(KEPT_TAG);
+    else if (this.steps.includes('upgrade')) await this.setImageTag(RELEASED_TAG);
     await manifests.edit('cluster.template', /https:\/\/draw\.example\.org/, `http://${this.lab.outside}:8081`);
     await manifests.configure();
     await manifests.applyFile('inkmesh.yaml');

@@ -1,4 +1,4 @@
-// What happens to the StatefulSet: the procedures of docs/operating/servers.md, and pods that die. Each gets the KubernetesRun.
+// What happens to the StatefulSet: the procedures of docs/operating/kubernetes.md, and pods that die. Each gets the KubernetesRun.
 import { sleep } from '../../e2e/support/process.mjs';
 
 async function restart(run) {
@@ -32,7 +32,7 @@ async function removeLast(run) {
 export const STEPS = {
   restart,
 
-  /** The run has started with the kept release. */
+  /** The run has started with the last release. */
   async upgrade(run) {
     await run.setImageTag('current');
     await run.manifests.applyFile('inkmesh.yaml');

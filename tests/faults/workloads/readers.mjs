@@ -1,4 +1,5 @@
 // Readers of event streams: the EventSource of Chromium and that of npm, each with streams and with long polls, behind each balancer.
+// event-source-polyfill, @microsoft/fetch-event-source and Python's httpx-sse each have a stream there, too.
 // Some follow the drawings, and the checker treats them like WebSocket subscribers. Other workloads ask for more.
 import { once } from 'node:events';
 import { readFile, readdir } from 'node:fs/promises';
@@ -12,48 +13,63 @@ import { Workload } from './workload.mjs';
 
 const CLIENTS = ['npm', 'chromium'];
 const KINDS = CLIENTS.flatMap((client) => [false, true].map((polls) => ({ client, polls })));
+const LIBRARY_KINDS = ['polyfill', 'fetch', 'httpx'].map((client) => ({ client, polls: false }));
 /** A deletion or revocation does not wait longer for its reader to connect. */
 const CONNECT_MS = 1_000;
 /** Every JSON Web Token starts like this. */
 const TOKEN = /eyJ[\w-]+\.eyJ[\w-]+\./;
 
 export class Readers extends Workload {
-  /** Some nodes may still run the previous release, which has no event streams. */
-  isBesideRelease = false;
   #all = [];
+  /** Those of the drawings. */
+  #channels = [];
   #ofDrawings = [];
+  #hasLibraries = false;
   /** {reader, ban} */
   #witnesses = [];
 
-  /** `chromium`: see chromium.mjs. */
-  constructor(world, random, chromium) {
+  /** `chromium`: see chromium.mjs. `httpx`: see httpx_sources.mjs; without it, that client is left out. */
+  constructor(world, random, chromium, httpx) {
     super(world, random);
     this.chromium = chromium;
+    this.httpx = httpx;
   }
 
   start() {
-    const { world, checker } = this;
-    const channels = [...new Set(world.drawers.flatMap((drawer) => (drawer.drawing ? drawer.channels : [])))];
-    this.#lookForRelease();
+    this.#channels = [...new Set(this.world.drawers.flatMap((drawer) => (drawer.drawing ? drawer.channels : [])))];
     // When the key that signs tokens changes, readers find that out by themselves.
-    world.clients.push({ cut() {}, end: () => this.#all.forEach((reader) => reader.end()) });
+    this.world.clients.push({ cut() {}, end: () => this.#all.forEach((reader) => reader.end()) });
+    this.#startLibraries();
+    this.#followDrawings(KINDS);
+    void this.every(1_000, () => this.#all.forEach((reader) => reader.redirect()));
+  }
+
+  /** Opens one reader of each kind at each balancer. */
+  #followDrawings(kinds) {
+    const { world, checker } = this;
+    const channels = this.#channels;
     for (let start = 0; start < Math.max(1, world.balancers.length); ++start) {
-      for (const [i, kind] of KINDS.entries()) {
+      for (const [i, kind] of kinds.entries()) {
         const reader = this.#open(kind, { channel: channels[(start + i) % channels.length], start: start + i });
         reader.on('message', (message) => checker.received(reader, message));
         this.#ofDrawings.push(reader);
       }
     }
-    void this.every(1_000, () => this.#all.forEach((reader) => reader.redirect()));
   }
 
-  #lookForRelease() {
-    this.isBesideRelease = this.world.members.some(({ program }) => program !== inkmesh);
+  /** The libraries begin once all nodes are upgraded, because they do not work with 0.5.0. */
+  #startLibraries() {
+    if (this.#hasLibraries || this.world.members.some(({ program }) => program !== inkmesh)) return;
+    this.#hasLibraries = true;
+    this.#followDrawings(LIBRARY_KINDS.filter(({ client }) => client !== 'httpx' || this.httpx));
   }
 
   #open({ client, polls }, options) {
     const kind = `${client}_${polls ? 'poll' : 'stream'}`;
-    const open = client === 'npm' ? (url) => new EventSource(url) : (url) => this.chromium.open(url);
+    const open = (url) => {
+      if (client === 'npm') return new EventSource(url);
+      return client === 'httpx' ? this.httpx.open(url) : this.chromium.open(url, client);
+    };
     const reader = new Reader({ readers: this, name: `${kind}_${this.#all.length}`, kind, open, polls, ...options });
     this.#all.push(reader);
     return reader;
@@ -72,7 +88,6 @@ export class Readers extends Workload {
    * @returns {Promise<(ban: import('./ban.mjs').Ban) => void>} Takes the deletion or revocation.
    */
   async witness({ ending, ...options }) {
-    if (this.isBesideRelease) return () => {};
     const reader = this.#open(this.random.pick(KINDS), { ...options, start: this.random.whole(0, 9) });
     await Promise.race([once(reader, 'answered'), sleep(CONNECT_MS)]);
     return (ban) => {
@@ -83,7 +98,6 @@ export class Readers extends Workload {
 
   /** Waits until `errorOf(reader)` finds nothing wrong with any of these readers. */
   async expect(readers, what, errorOf) {
-    if (this.isBesideRelease) return;
     for (const reader of readers) {
       await eventually(`${reader.name} on ${reader.channel} ${what}`, () => {
         const error = errorOf(reader);
@@ -97,7 +111,7 @@ export class Readers extends Workload {
     const { checker, world } = this;
     const beganMs = world.journal.nowMs;
     const asked = checker.tick();
-    this.#lookForRelease();
+    this.#startLibraries();
     await this.expect(this.#ofDrawings, 'has all acknowledged strokes', ({ channel, position, connections }) => {
       const lacks = ([origin, seq]) => (position[origin] ?? 0) < seq;
       const missing = Object.entries(checker.ackedSoFar(channel, asked)).find(lacks);

@@ -122,7 +122,7 @@ export class Removals extends Workload {
   async audit(hosts) {
     const asked = this.checker.tick();
     await everywhere(hosts, `${CHANNEL} is complete`, (host) => this.#read(host));
-    for (const client of [...this.clients, ...(this.world.readers?.isBesideRelease ? [] : this.blocked)]) {
+    for (const client of [...this.clients, ...this.blocked]) {
       await eventually(`${client.name} has the right picture`, () => {
         const [error] = this.errorsOfPicture(client.subscriptions.get(CHANNEL).strokes, asked);
         if (error) throw new Error(error);

@@ -1,4 +1,4 @@
-// A back end that revokes tokens, and their owners, who keep trying them (docs/operating/access.md).
+// A back end that revokes tokens, and their owners, who keep trying them (docs/operating/revoking.md).
 import { TOKEN_TTL_S } from '../access.mjs';
 import { Ban } from './ban.mjs';
 import { Workload, everywhere } from './workload.mjs';

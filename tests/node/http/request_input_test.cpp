@@ -4,11 +4,13 @@
 #include <map>
 #include <string>
 
-#include "node/http/http_routes.h"
+#include "services/listings/listing_routes.h"
+#include "wiring/dispatch.h"
 
 namespace inkmesh::node::request_input_test {
 namespace {
 
+using server::HttpAction;
 using testing::HasSubstr;
 using Cases = std::map<std::string, std::string>;
 
@@ -33,7 +35,8 @@ TEST(RequestInput, AllSpellingsOfACursorAreEqual) {
                             "cursor[b~00000000]=2&cursor%5Ba%7E00000000%5d=4", "a~00000000=4&b~00000000=2"}) {
     const Event event = std::get<server::Allowed<Event>>(ask("GET", kStrokes + query)).take();
     EXPECT_EQ(std::get<HistoryRequest>(event).start.cursor, cursor) << query;
-    EXPECT_EQ(std::get<surveys::Request>(ask("GET", std::string("/changes?") + query)).cursor, cursor) << query;
+    EXPECT_EQ(service_request<SurveyWanted>(ask("GET", std::string("/changes?") + query)).request.cursor, cursor)
+        << query;
   }
 }
 
@@ -111,7 +114,7 @@ TEST(RequestInput, OtherWritesRefuseWhatTheyWouldNotDo) {
 }
 
 TEST(RequestInput, TheFeedFromNowHasNoChangesEvenFromAnOlderNode) {
-  const auto request = std::get<surveys::Request>(ask("GET", "/changes?cursor=now"));
+  const auto request = service_request<SurveyWanted>(ask("GET", "/changes?cursor=now")).request;
   const ChangePage first_page{{{"a", 1}}, {"00000000", 1}, true, true};
   const auto page = std::get<surveys::FeedPage>(surveys::join(request, {"old", "silent"}, {{"old", first_page}}));
   EXPECT_TRUE(page.changes.empty() && !page.more && !page.is_reset);

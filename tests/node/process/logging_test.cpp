@@ -127,5 +127,22 @@ TEST(LoggingDeathTest, ABlockedReaderDoesNotBlockTheNode) {
   EXPECT_EXIT(log_into_a_full_pipe(), ::testing::ExitedWithCode(0), "");
 }
 
+TEST(LoggingDeathTest, LinesThatWereDroppedAreCounted) {
+  const auto read_late = [] {
+    int ends[2];
+    if (pipe(ends) != 0) _exit(1);
+    dup2(ends[1], STDERR_FILENO);
+    start_logging("debug", false, "ws1");
+    for (int i = 0; i < 20'000; ++i)
+      log(Severity::debug, "a line");
+    log(Severity::debug, "the end");
+    std::string text;
+    for (char block[4096]; text.find("the end") == std::string::npos;)
+      text.append(block, static_cast<std::size_t>(read(ends[0], block, sizeof block)));
+    _exit(text.find("was dropped, because its reader was too slow") == std::string::npos ? 1 : 0);
+  };
+  EXPECT_EXIT(read_late(), ::testing::ExitedWithCode(0), "");
+}
+
 }  // namespace
 }  // namespace inkmesh::node::logging_test

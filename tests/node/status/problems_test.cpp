@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <type_traits>
+
+#include "inkmesh/problem_codes.h"
 #include "node/status/problems.h"
 #include "node/status/warnings.h"
 
@@ -37,7 +40,7 @@ Snapshot healthy() {
 }
 
 std::vector<std::string> problems_of(const Snapshot& now) {
-  return problems(ClusterConfig(), now);
+  return texts_of(problems(ClusterConfig(), now));
 }
 
 TEST(Problems, AHealthyNodeHasNone) {
@@ -48,15 +51,31 @@ TEST(Problems, AHealthyNodeHasNone) {
 
 TEST(Problems, EachReasonOfNotBeingReady) {
   Snapshot now = healthy();
-  now.core.not_ready_reasons = {"clock: 70 s off", "draining"};
+  now.core.not_ready_reasons = {{ProblemCode::clock_wrong, "clock: 70 s off"}, {ProblemCode::draining, "draining"}};
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 accepts no clients: clock: 70 s off. It waits for"),
                                             StartsWith("ws1 accepts no clients: draining")));
+}
+
+static_assert(!std::is_convertible_v<std::string, Problem>, "a text without a row in the catalogue is no problem");
+
+TEST(Problems, EachHasItsCodeAndThePeerThatItIsAbout) {
+  Snapshot now = healthy();
+  now.core.not_ready_reasons = {{ProblemCode::clock_wrong, "starting: the words do not matter"}};
+  now.core.peers = {peer("ws2", "down"), peer("ws3", "unknown"), peer("ws4", "up")};
+  now.core.peers[2].full = true;
+  now.core.forked_channels = {"plan"};
+  now.core.list_change = {ListChangeStatus::Stage::moving, false, 40, {"ws4"}};
+  std::vector<std::string> found;
+  for (const Problem& problem : problems({}, now))
+    found.push_back(std::string(name_of(problem.code)) + ":" + problem.peer);
+  EXPECT_THAT(found, ElementsAre("list_change_moving:", "clock_wrong:", "fork:", "peer_down:ws2",
+                                 "peer_not_reached:ws3", "store_full:ws4"));
 }
 
 TEST(Problems, AFirstStartIsOneProblemUntilSomethingIsAtStake) {
   Snapshot first = healthy();
   first.core.needs_resync = true;
-  first.core.not_ready_reasons = {"starting: the node has not heard from every peer yet"};
+  first.core.not_ready_reasons = {{ProblemCode::starting, "it has not heard from every peer yet"}};
   EXPECT_THAT(problems_of(first), ElementsAre(StartsWith("ws1 has started with an empty store")));
   first.core.peers = {peer("ws2", "unknown"), peer("ws3", "unknown")};
   first.core.lacks_quorum = "2 nodes";
@@ -82,8 +101,8 @@ TEST(Problems, ChosenSettingsAreNotes) {
   config.open_to_all = config.insecure = true;
   Snapshot now = healthy();
   now.loopback.for_clients = "its name is wrong";
-  EXPECT_THAT(problems(config, now), IsEmpty());
-  EXPECT_THAT(notes(config, now),
+  EXPECT_THAT(texts_of(problems(config, now)), IsEmpty());
+  EXPECT_THAT(texts_of(notes(config, now)),
               ElementsAre(HasSubstr("auth: none"), HasSubstr("insecure: true"), HasSubstr("its name is wrong")));
 }
 
@@ -107,7 +126,7 @@ TEST(Problems, ANodeThatListensOnLoopbackNamesTheCause) {
   Snapshot now = healthy();
   now.loopback.for_peers = "its name resolves to 127.0.1.1";
   now.core.peers[0].state = "unknown";
-  EXPECT_THAT(problems(config, now),
+  EXPECT_THAT(texts_of(problems(config, now)),
               ElementsAre(HasSubstr("cannot connect to ws1, because its name resolves to 127.0.1.1"),
                           Not(HasSubstr("compare"))));
   EXPECT_EQ(warnings(config, now).size(), 1U) << "the node logs it";
@@ -204,7 +223,7 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   EXPECT_THAT(problems_of(now),
               ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."), HasSubstr("again, reload it"))));
   now.core.list_change = {Stage::left, true, 0, {}};
-  now.core.not_ready_reasons = {"leaving"};
+  now.core.not_ready_reasons = {{ProblemCode::leaving, "leaving"}};
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Its server may be switched off.")));
   now.core.list_change.stage = Stage::dropped;
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("inkmesh retire"), Not(HasSubstr("switched off")))));
@@ -237,7 +256,7 @@ TEST(Problems, ANodeThatWasRemovedWithoutAHandoffAsksToBeRetired) {
 TEST(Problems, TheEmptyStoreOfAJoiningNodeIsNoProblemOfItsOwn) {
   Snapshot now = healthy();
   now.core.list_change.stage = ListChangeStatus::Stage::joining;
-  now.core.not_ready_reasons = {"starting: the node's store is new or has lost data"};
+  now.core.not_ready_reasons = {{ProblemCode::starting, "its store is new or has lost data"}};
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 joins the cluster")));
 }
 
@@ -247,15 +266,15 @@ TEST(Problems, ARetiredNodeIsANoteAndNodesThatWereGivenUpAreOneFor30Days) {
                       {"ws9", "", RefusedProcess::Reason::other_cluster, "foreign"}};
   now.core.given_up = {{"ws7", now.time_us, 10}};
   EXPECT_THAT(problems_of(now), ElementsAre("foreign"));
-  EXPECT_THAT(notes({}, now), ElementsAre("retired", HasSubstr("given up: ws7. About 10 % of the drawings")));
+  EXPECT_THAT(texts_of(notes({}, now)), ElementsAre("retired", HasSubstr("given up: ws7. About 10 % of the drawings")));
   now.time_us += kLostShownUs;
-  EXPECT_THAT(notes({}, now), ElementsAre("retired"));
+  EXPECT_THAT(texts_of(notes({}, now)), ElementsAre("retired"));
 }
 
 TEST(Problems, ANodeThatWasAddedAgainIsNotCalledRemoved) {
   Snapshot now = healthy();
   now.core.refused = {{"ws2", "", RefusedProcess::Reason::removed, "retired"}};
-  EXPECT_THAT(notes({}, now), IsEmpty());
+  EXPECT_THAT(texts_of(notes({}, now)), IsEmpty());
   now.core.given_up = {{"ws2", now.time_us, 10}};
   EXPECT_THAT(problems_of(now), IsEmpty());
   now.core.peers[0].state = "down";
@@ -270,9 +289,9 @@ TEST(Problems, ANodeThatItsPeersRefuseDoesNotAskToStartThem) {
   now.core.needs_resync = true;
   for (const ResyncReason resync : {ResyncReason::new_or_lost, ResyncReason::restored}) {
     now.core.resync_reason = resync;
-    for (const std::string reason : {"keys: a", "other cluster: a", "superseded: a"}) {
-      now.core.not_ready_reasons = {reason, "starting: b"};
-      EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 accepts no clients: " + reason)));
+    for (const ProblemCode code : {ProblemCode::keys_refused, ProblemCode::other_cluster, ProblemCode::superseded}) {
+      now.core.not_ready_reasons = {{code, "any words"}, {ProblemCode::starting, "other words"}};
+      EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 accepts no clients: any words")));
     }
   }
 }
@@ -299,6 +318,10 @@ TEST(Problems, AStoreThatIsFullOrWillBe) {
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("10 % full"), HasSubstr("out of space in 3 days"))));
   now.store_full_in_s = 7 * kDayS;
   EXPECT_THAT(problems_of(now), IsEmpty());
+  Snapshot after_ninety = now;
+  after_ninety.store.used_bytes = 88;
+  after_ninety.core.is_over_fill = true;
+  EXPECT_THAT(problems_of(after_ninety), ElementsAre(StartsWith("The store of ws1 is full")));
   now.core.full = true;
   EXPECT_THAT(problems_of(now),
               ElementsAre(AllOf(StartsWith("The store of ws1 is full"),
@@ -335,8 +358,23 @@ TEST(Problems, BytesOfDeletedStrokes) {
 TEST(Problems, ForksAndStandIns) {
   Snapshot now = healthy();
   now.core.forks = 2;
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "the fork has ended";
+  now.core.forked_channels = {"plan"};
   now.core.standins = 4;
-  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("2 times"), HasSubstr("4 channels")));
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(HasSubstr("4 channels"), AllOf(HasSubstr("2 times"), HasSubstr("The drawings are plan."))));
+}
+
+TEST(Problems, WhatDidNotFitIntoAListIsStillSaid) {
+  Snapshot now = healthy();
+  now.core.lost_unlisted = 3;
+  now.core.damaged_records = 7;
+  now.core.damaged_channels = {{"drawing_a", 2, {}}};
+  now.documents.nearly_full.assign(DocumentStats::kNamedMax, "yjs:a");
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(HasSubstr("have lost up to 3 strokes"), HasSubstr("Further drawings have 5 damaged strokes."),
+                          HasSubstr("There may be more")));
+  EXPECT_EQ(lost_strokes(now), 3U) << "the alert lasts too";
 }
 
 TEST(Problems, DamagedStrokesNameTheirDrawingsAndTheNodesThatMayHaveThem) {
@@ -361,7 +399,7 @@ TEST(Problems, LostStrokesNameTheirDrawingsForAMonth) {
   now.core.lost_strokes.clear();
   now.core.disk_loss = DiskLoss{kDayUs, false, {"ws1", "ws2"}};
   EXPECT_THAT(problems_of(now), IsEmpty());
-  EXPECT_THAT(notes({}, now),
+  EXPECT_THAT(texts_of(notes({}, now)),
               ElementsAre(AllOf(HasSubstr("ws1, ws2 lost their disks"), HasSubstr("1970-01-02 at 00:00"))));
 }
 
@@ -385,6 +423,8 @@ TEST(Problems, NoAdviceDestroysAStoreThatMayBeNeeded) {
   now.core.full = true;
   now.core.forks = now.core.damaged_records = now.core.repairs = now.repairs_in_week = 20;
   now.core.damaged_channels = {{"drawing_a", 2, {"ws2"}}};
+  now.core.forked_channels = {"drawing_a"};
+  now.has_unlisted_damage = true;
   now.core.lost_strokes = {{"drawing_a", 1, 1}};
   now.core.peers = {peer("ws2", "down"), peer("ws3", "unknown"), peer("ws4", "up")};
   for (PeerStatus& each : now.core.peers) {
@@ -430,12 +470,12 @@ TEST(Problems, AnExpiredCertificateIsAReasonNotToTakeClients) {
   Snapshot now = healthy();
   now.server.certificate_begin_s = 100;
   now.server.certificate_end_s = 200;
-  EXPECT_EQ(certificate_impairment(now.server, 99'000'000), "certificate: it is not valid yet");
-  EXPECT_EQ(certificate_impairment(now.server, 100'000'000), "");
-  EXPECT_EQ(certificate_impairment(now.server, 200'000'000), "certificate: it has expired");
-  EXPECT_EQ(certificate_impairment({}, 200'000'000), "") << "without TLS";
+  EXPECT_EQ(certificate_impairment(now.server, 99'000'000).value().text, "certificate: it is not valid yet");
+  EXPECT_FALSE(certificate_impairment(now.server, 100'000'000));
+  EXPECT_EQ(certificate_impairment(now.server, 200'000'000).value().text, "certificate: it has expired");
+  EXPECT_FALSE(certificate_impairment({}, 200'000'000)) << "without TLS";
   now.time_us = 200'000'000;
-  now.core.not_ready_reasons = {"certificate: it has expired"};
+  now.core.not_ready_reasons = {{ProblemCode::certificate_expired, "any words"}};
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("browsers do not connect to ws1"))) << "one text is enough";
 }
 
@@ -456,6 +496,11 @@ TEST(Problems, AClockThatIsHalfAMinuteOff) {
   other.core.peers[0].clock_offset_ms = 35'012;
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The clocks of ws1 and ws2 differ by more than 30 s.")));
   EXPECT_EQ(problems_of(now), problems_of(other));
+  now.core.peers.push_back(peer("ws3", "up"));
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "ws2 is outvoted, and says so itself";
+  now.core.peers.push_back(peer("ws4", "up"));
+  now.core.peers.back().clock_offset_ms = -35'000;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The clocks of ws1, ws3 and those of ws2, ws4 differ")));
 }
 
 TEST(Problems, AFailedReload) {
@@ -473,7 +518,7 @@ TEST(Problems, AFailedReload) {
 TEST(Problems, ACheckOfTheStoreThatHasNotEndedInAWeek) {
   Snapshot now = healthy();
   now.time_us = 100 * kDayUs;
-  now.process.uptime_s = 50 * kDayS;
+  now.unscrubbed_s = 50 * kDayS;
   EXPECT_THAT(problems_of(now), IsEmpty()) << "nothing has been checked yet";
   now.verify.began_us = 94 * kDayUs;
   now.verify.whole_us = 93 * kDayUs + 1;
@@ -485,7 +530,7 @@ TEST(Problems, ACheckOfTheStoreThatHasNotEndedInAWeek) {
   now.verify.began_us = 93 * kDayUs;
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("has not ended for 7 days")));
   now.verify.began_us = 10 * kDayUs;
-  now.process.uptime_s = 3'600;
+  now.unscrubbed_s = 3'600;
   EXPECT_THAT(problems_of(now), IsEmpty()) << "the clock was 90 days behind when the check began";
 }
 
@@ -520,10 +565,10 @@ TEST(Problems, FullAndNearlyFullDocumentsNameTheLimitAndTheWaysOut) {
       AllOf(StartsWith("These Yjs documents use over 80 % of limits.document (8MiB) on ws1: yjs:a, yjs:c."), ways_out);
   const auto full =
       AllOf(StartsWith("These Yjs documents have reached limits.document (8MiB) on ws1: yjs:b."), ways_out);
-  EXPECT_THAT(problems(config, now), ElementsAre(nearly_full, full));
+  EXPECT_THAT(texts_of(problems(config, now)), ElementsAre(nearly_full, full));
   EXPECT_EQ(warnings(config, now).size(), 1U) << "the node logs nearly full documents";
   now.documents.nearly_full = {"yjs:b"};
-  EXPECT_THAT(problems(config, now), ElementsAre(full));
+  EXPECT_THAT(texts_of(problems(config, now)), ElementsAre(full));
 }
 
 TEST(Problems, TwoMeshProtocolsAreOneProblem) {

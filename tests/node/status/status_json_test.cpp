@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "inkmesh/problem_codes.h"
 #include "node/process/version.h"
 #include "node/status/status_json.h"
 #include "snapshot_sample.h"
@@ -38,6 +39,24 @@ TEST(StatusJson, IdentifiesTheProcess) {
   EXPECT_EQ(json["pid"].GetInt(), getpid());
   EXPECT_TRUE(json["ready"].GetBool());
   EXPECT_EQ(json["reasons"].Size(), 0U);
+}
+
+TEST(StatusJson, HasACodeBesideEachText) {
+  Snapshot now;
+  now.core.self = "ws1";
+  now.core.not_ready_reasons = {{ProblemCode::superseded, "twice"}};
+  PeerStatus& peer = now.core.peers.emplace_back();
+  peer.id = "ws2";
+  peer.state = "up";
+  peer.full = true;
+  ClusterConfig config;
+  config.open_to_all = true;
+  const std::string json = status_json(config, now);
+  for (const char* part :
+       {R"("reasons":["twice"],"reason_codes":["superseded"],"problems":["ws1 accepts no clients: twice","The store)",
+        R"("],"problem_codes":["superseded","store_full"],"problem_peers":["","ws2"],"notes":["Everybody)",
+        R"("],"note_codes":["open_to_all"],)"})
+    EXPECT_NE(json.find(part), std::string::npos) << part << " is not in " << json;
 }
 
 TEST(StatusJson, HasTheClientAddressesOfAllNodes) {

@@ -40,7 +40,7 @@ Append chained(const std::vector<StrokePtr>& strokes, std::uint64_t running_hash
   return append;
 }
 
-Compacted compact(Store& store, Cursor upto) {
+Compacted compact(DiskStore& store, Cursor upto) {
   return store.compact({9, "drawing", std::move(upto)});
 }
 
@@ -65,7 +65,7 @@ TYPED_TEST(CompactionContract, RemovalsAreKeptOverARestart) {
   moved->user = "ann@example.org";
   ASSERT_EQ(write(this->store(), chained({drawn, removal, moved})).result, WriteResult::ok);
   for (const bool after_restart : {false, true}) {
-    Store& store = after_restart ? this->restarted() : this->store();
+    DiskStore& store = after_restart ? this->restarted() : this->store();
     const ReadDone done = store.read(read_of("drawing"));
     ASSERT_EQ(done.strokes.size(), 3U);
     EXPECT_TRUE(same_content(*done.strokes[0], *drawn));
@@ -79,7 +79,7 @@ TYPED_TEST(CompactionContract, RemovalsAreKeptOverARestart) {
 }
 
 TYPED_TEST(CompactionContract, AHeadSaysWhetherItsOriginHasRemovals) {
-  const auto has_removals = [](Store& store) {
+  const auto has_removals = [](DiskStore& store) {
     std::map<std::pair<Channel, Origin>, bool> found;
     for (const StoredHead& head : store.heads())
       found[{head.channel, head.origin}] = head.has_removals;
@@ -115,7 +115,7 @@ TYPED_TEST(CompactionContract, CompactionPutsAGapInPlaceOfRemovedStrokes) {
   EXPECT_THAT(answer.damaged, IsEmpty());
   EXPECT_TRUE(answer.duplicates.empty());
   for (const bool after_restart : {false, true}) {
-    Store& store = after_restart ? this->restarted() : this->store();
+    DiskStore& store = after_restart ? this->restarted() : this->store();
     const ReadDone done = store.read(read_of("drawing"));
     ASSERT_EQ(spans(done), (Spans{{1, 1}, {2, 2}, {3, 5}, {6, 6}, {7, 7}, {8, 8}, {9, 9}, {1, 1}}));
     const Stroke& gap = *done.strokes[2];
@@ -139,7 +139,7 @@ TYPED_TEST(CompactionContract, CompactionPutsAGapInPlaceOfRemovedStrokes) {
 }
 
 TYPED_TEST(CompactionContract, CompactionCountsDeletedStrokes) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, make_append("drawing", kA, 1, 9)).result, WriteResult::ok);
   ASSERT_EQ(write(store, append_of({removing(make_stroke("drawing", kB, 1), of_a({{3, 5}, {9, 9}}))})).result,
             WriteResult::ok);
@@ -148,7 +148,7 @@ TYPED_TEST(CompactionContract, CompactionCountsDeletedStrokes) {
 }
 
 TYPED_TEST(CompactionContract, CompactionLeavesWhatLiesPastItsCursor) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, make_append("drawing", kA, 1, 9)).result, WriteResult::ok);
   const StrokePtr first = removing(make_stroke("drawing", kB, 1), of_a({{2, 8}}));
   const StrokePtr second = removing(make_stroke("drawing", kB, 2), of_a({{1, 1}}));
@@ -161,14 +161,14 @@ TYPED_TEST(CompactionContract, CompactionLeavesWhatLiesPastItsCursor) {
 }
 
 /// Strokes 1 to 9 of kA, of which 3 to 6 are a gap.
-void store_a_gap(Store& store) {
+void store_a_gap(DiskStore& store) {
   ASSERT_EQ(write(store, make_append("drawing", kA, 1, 9)).result, WriteResult::ok);
   ASSERT_EQ(write(store, append_of({removing(make_stroke("drawing", kB, 1), of_a({{3, 6}}))})).result, WriteResult::ok);
   ASSERT_TRUE(compact(store, cursor_of({{kA, 9}, {kB, 1}})).done);
 }
 
 TYPED_TEST(CompactionContract, ACursorInAGapReadsTheWholeGap) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   store_a_gap(store);
   Read read = read_of("drawing");
   read.only = kA;
@@ -192,7 +192,7 @@ TYPED_TEST(CompactionContract, ACursorInAGapReadsTheWholeGap) {
 }
 
 TYPED_TEST(CompactionContract, AReadSinceATimeGoesOverGaps) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   store_a_gap(store);
   const auto after = [&](Seq seq) {
     // One microsecond before the stroke, and so after the one before it.
@@ -246,7 +246,7 @@ TYPED_TEST(CompactionContract, OpsOfRemovedStrokesStayKnownAsRemoved) {
 }
 
 TYPED_TEST(CompactionContract, ARepeatedStrokeOfARemovedOpIsACopy) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   store_a_gap(store);
   const ClientName client = make_stroke("drawing", kA, 1)->client;
   const WriteOutcome outcome = write(store, append_of({with_op(make_stroke("drawing", kC, 1), client, 4)}));
@@ -260,7 +260,7 @@ TYPED_TEST(CompactionContract, ARepeatedStrokeOfARemovedOpIsACopy) {
 }
 
 TYPED_TEST(CompactionContract, AGapWithAKnownOpIsReportedAsADuplicate) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, append_of({with_op(make_stroke("drawing", kA, 1), "ann", 5)})).result, WriteResult::ok);
   Seq seq = 0;
   const auto is_reported = [&](const ClientName& client, NumberRange ops) {
@@ -279,7 +279,7 @@ TYPED_TEST(CompactionContract, AGapWithAKnownOpIsReportedAsADuplicate) {
 }
 
 TYPED_TEST(CompactionContract, OfTwoCopiesTheOneThatWasNotRemovedIsReported) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const auto copy = [](const Origin& origin, Seq seq, Op op) {
     return with_op(make_stroke("drawing", origin, seq), "ann", op);
   };
@@ -301,7 +301,7 @@ TYPED_TEST(CompactionContract, AGapOfAPeerIsStoredWithItsOps) {
   ASSERT_EQ(write(this->store(), append_of({gap, next})).result, WriteResult::ok);
   const ClientName client = next->client;
   for (const bool after_restart : {false, true}) {
-    Store& store = after_restart ? this->restarted() : this->store();
+    DiskStore& store = after_restart ? this->restarted() : this->store();
     const ReadDone done = store.read(read_of("drawing"));
     ASSERT_EQ(spans(done), (Spans{{1, 40}, {41, 41}}));
     EXPECT_TRUE(same_content(*done.strokes[0], *gap));
@@ -320,7 +320,7 @@ TYPED_TEST(CompactionContract, AGapOfAPeerIsStoredWithItsOps) {
 }
 
 TYPED_TEST(CompactionContract, ARepairReplacesAllBetweenItsEnds) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   store_a_gap(store);
   const auto repair = [&](Strokes strokes) {
     Repair by_peer;
@@ -347,7 +347,7 @@ TYPED_TEST(CompactionContract, ARepairReplacesAllBetweenItsEnds) {
 
 /// The answer to an earlier question can come after the gap was repaired as a whole.
 TYPED_TEST(CompactionContract, ALateRepairWithinAnIntactGapChangesNothing) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   store_a_gap(store);
   const ReadDone before = store.read(read_of("drawing"));
   Repair repair;

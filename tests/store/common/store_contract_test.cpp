@@ -33,7 +33,7 @@ std::vector<std::pair<Origin, Seq>> places(const ReadDone& done) {
 using Places = std::vector<std::pair<Origin, Seq>>;
 
 TYPED_TEST(StoreContract, AnEmptyStoreAnswersWithNothing) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   EXPECT_THAT(store.heads(), IsEmpty());
   const ReadDone done = store.read(read_of("drawing"));
   EXPECT_EQ(done.ticket, 7U);
@@ -47,7 +47,7 @@ TYPED_TEST(StoreContract, AnEmptyStoreAnswersWithNothing) {
 }
 
 TYPED_TEST(StoreContract, AMetaEntryReplacesTheEarlierOneOfItsName) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   EXPECT_THAT(store.meta(), IsEmpty());
   ASSERT_EQ(store.put_meta({{"whole", "7"}}).result, WriteResult::ok);
   ASSERT_EQ(store.put_meta({{"lives", std::string(kMetaBytesMax, 'x')}}).result, WriteResult::ok);
@@ -57,7 +57,7 @@ TYPED_TEST(StoreContract, AMetaEntryReplacesTheEarlierOneOfItsName) {
 }
 
 TYPED_TEST(StoreContract, StrokesAreReadInOrderOfOriginAndSeq) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append b = make_append("drawing", kB, 1, 2, R"({"b":1})");
   const Append a = make_append("drawing", kA, 1, 3, R"({"a":1})");
   ASSERT_EQ(store.append({&b, &a}).result, WriteResult::ok);
@@ -72,7 +72,7 @@ TYPED_TEST(StoreContract, StrokesAreReadInOrderOfOriginAndSeq) {
 }
 
 TYPED_TEST(StoreContract, HeadsHaveTheLastSeqItsRunningHashAndItsTs) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append first = make_append("drawing", kA, 1, 3);
   const Append second = make_append("drawing", kA, 4, 4, "[]", first.items.back().running_hash);
   ASSERT_EQ(write(store, first).result, WriteResult::ok);
@@ -87,7 +87,7 @@ TYPED_TEST(StoreContract, HeadsHaveTheLastSeqItsRunningHashAndItsTs) {
 }
 
 TYPED_TEST(StoreContract, GroupsOfOneAppendFollowEachOther) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append first = make_append("drawing", kA, 1, 2);
   const Append other = make_append("other", kA, 1, 1);
   const Append second = make_append("drawing", kA, 3, 5);
@@ -97,7 +97,7 @@ TYPED_TEST(StoreContract, GroupsOfOneAppendFollowEachOther) {
 }
 
 TYPED_TEST(StoreContract, AReadBeginsPastItsCursorAndStaysInItsChannel) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   for (const Channel channel : {"a", "a:b", "a.b", "aa", "a-"}) {
     const Append a = make_append(channel, kA, 1, 3, "\"" + channel + "\"");
     const Append b = make_append(channel, kB, 1, 3, "\"" + channel + "\"");
@@ -116,7 +116,7 @@ TYPED_TEST(StoreContract, AReadBeginsPastItsCursorAndStaysInItsChannel) {
 }
 
 TYPED_TEST(StoreContract, AReadCanBeLimitedToOneOrigin) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append a = make_append("drawing", kA, 1, 2);
   const Append b = make_append("drawing", kB, 1, 2);
   const Append c = make_append("drawing", kC, 1, 2);
@@ -129,7 +129,7 @@ TYPED_TEST(StoreContract, AReadCanBeLimitedToOneOrigin) {
 }
 
 TYPED_TEST(StoreContract, AStrokeKeepsItsUser) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   auto stroke = std::make_shared<Stroke>(*make_stroke("drawing", kA, 1));
   stroke->user = "Анна \"a\"";
   ASSERT_EQ(write(store, append_of({stroke, make_stroke("drawing", kA, 2)})).result, WriteResult::ok);
@@ -140,7 +140,7 @@ TYPED_TEST(StoreContract, AStrokeKeepsItsUser) {
 }
 
 TYPED_TEST(StoreContract, AReadEndsAtItsLimitsAndReportsMore) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append a = make_append("drawing", kA, 1, 3);
   const Append b = make_append("drawing", kB, 1, 1);
   ASSERT_EQ(store.append({&a, &b}).result, WriteResult::ok);
@@ -159,7 +159,7 @@ TYPED_TEST(StoreContract, AReadEndsAtItsLimitsAndReportsMore) {
 }
 
 TYPED_TEST(StoreContract, TheFirstStrokeOfAnOpIsKnownAndLaterOnesAreMarked) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const StrokePtr first = with_op(make_stroke("drawing", kA, 1, "1"), "ann", 5);
   const StrokePtr copy = with_op(make_stroke("drawing", kB, 1, "1"), "ann", 5);
   const StrokePtr again = with_op(make_stroke("drawing", kA, 2, "1"), "ann", 5);
@@ -187,7 +187,7 @@ TYPED_TEST(StoreContract, TheFirstStrokeOfAnOpIsKnownAndLaterOnesAreMarked) {
 }
 
 TYPED_TEST(StoreContract, TheDuplicateMarkOfAPeerIsIgnored) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   auto marked = std::make_shared<Stroke>(*make_stroke("drawing", kA, 1));
   marked->duplicate = true;
   ASSERT_EQ(write(store, append_of({marked})).result, WriteResult::ok);
@@ -195,7 +195,7 @@ TYPED_TEST(StoreContract, TheDuplicateMarkOfAPeerIsIgnored) {
 }
 
 TYPED_TEST(StoreContract, AReadSinceATimeBeginsAtTheFirstStrokeFromThen) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   Append append;
   for (Seq seq = 1; seq <= 100; ++seq) {
     auto stroke = std::make_shared<Stroke>(*make_stroke("drawing", kA, seq));
@@ -221,7 +221,7 @@ TYPED_TEST(StoreContract, AReadSinceATimeBeginsAtTheFirstStrokeFromThen) {
 }
 
 TYPED_TEST(StoreContract, AReadWithoutATimeReportsItsOwnCursor) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, make_append("drawing", kA, 1, 3)).result, WriteResult::ok);
   Cursor after;
   after.set(kA, 2);
@@ -230,7 +230,7 @@ TYPED_TEST(StoreContract, AReadWithoutATimeReportsItsOwnCursor) {
 }
 
 TYPED_TEST(StoreContract, TheHighestOpOfAClientIsKnown) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const auto append = [&](Seq seq, const ClientName& client, Op op, const Channel& channel = "drawing") {
     ASSERT_EQ(write(store, append_of({with_op(make_stroke(channel, kA, seq), client, op)})).result, WriteResult::ok);
   };
@@ -248,7 +248,7 @@ TYPED_TEST(StoreContract, TheHighestOpOfAClientIsKnown) {
 }
 
 TYPED_TEST(StoreContract, ARepairOverwritesStoredStrokesOnly) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Append a = make_append("drawing", kA, 1, 3, "1");
   ASSERT_EQ(write(store, a).result, WriteResult::ok);
   Repair repair;
@@ -267,7 +267,7 @@ TYPED_TEST(StoreContract, ARepairOverwritesStoredStrokesOnly) {
 }
 
 TYPED_TEST(StoreContract, TheLongestNamesAndDataAreStored) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   const Channel channel(kChannelBytesMax, 'c');
   const Origin origin = std::string(kNodeIdBytesMax, 'n') + "~00000000";
   const StrokePtr stroke = with_op(make_stroke(channel, origin, 1, std::string(kDataBytesMax, 'd')),
@@ -321,7 +321,7 @@ class Model {
 };
 
 TYPED_TEST(StoreContract, RandomAppendsAndReadsAgreeWithAModel) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   Model model;
   std::mt19937_64 random(20'251);
   const std::vector<Channel> channels = {"d", "d:1", "d1", "drawing_abc123", std::string(128, 'z')};
@@ -349,7 +349,12 @@ TYPED_TEST(StoreContract, RandomAppendsAndReadsAgreeWithAModel) {
     Read read = read_of(any(channels), {}, 1 + random() % 50, random() % 100'000);
     for (const Origin& origin : origins)
       read.after.set(origin, random() % 12);
-    if (random() % 4 == 0) read.only = any(origins);
+    if (random() % 4 == 0) {
+      read.only = any(origins);
+    } else if (random() % 3 == 0) {
+      for (const Origin& origin : origins)
+        read.upto.set(origin, random() % 20);
+    }
     const ReadDone expected = model.read(read);
     const ReadDone found = store.read(read);
     ASSERT_EQ(places(found), places(expected));

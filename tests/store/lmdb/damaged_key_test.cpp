@@ -18,7 +18,7 @@ const std::vector<Origin> kOrigins = {"ws1~00000000", "ws2~00000000", "ws3~00000
 constexpr Seq kStrokes = 5;
 
 /// Reads the channel as a node does, with peers that have every stroke. Returns the strokes that were reported as damaged.
-std::size_t expect_whole_after_repairs(Store& store, const Channel& channel) {
+std::size_t expect_whole_after_repairs(DiskStore& store, const Channel& channel) {
   const ReadDone first = store.read(read_of(channel));
   Repair repair;
   for (const auto& [origin, seq] : first.damaged)

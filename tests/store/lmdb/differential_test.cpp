@@ -10,6 +10,7 @@
 #include <random>
 #include <tuple>
 
+#include "model/drawing_size.h"
 #include "model/removal_marks.h"
 #include "store/common/run_record.h"
 #include "store/format_4.h"
@@ -36,7 +37,10 @@ class Trial {
       SCOPED_TRACE("step " + std::to_string(step));
       channel_ = kChannels.at(below(4) / 3);
       if (step == converted_at) reopen(true);
+      const std::uint64_t bytes_before = indexed_bytes();
+      freed_bytes_.reset();
       change();
+      check_size(bytes_before);
       compare_read(random_read());
       const ClientName& client = any(kClients);
       compare_op(client, 1 + below(memory_.highest_op(channel_, client) + 2));
@@ -72,6 +76,24 @@ class Trial {
     logs_.erase(channel_);
   }
 
+  std::uint64_t indexed_bytes() {
+    return std::get<LookedUp>(lmdb_->ask(LookUp{{channel_}})).channels.at(0).drawing_bytes;
+  }
+
+  void check_size(std::uint64_t before) {
+    // What a damaged run had counted cannot be subtracted.
+    if (!lmdb_->usage().is_measured || has_damaged_) return;
+    std::uint64_t bytes = 0;
+    for (const auto& [table, kind] : {std::pair("strokes", RecordKind::strokes), {"removed", RecordKind::history}}) {
+      for (const auto& [key, value] : stored_records(folder_.file(), table)) {
+        for (const RunEntry& entry : decode_run(kind, key, value))
+          bytes += entry.stroke->channel == channel_ ? core::counted_bytes(*entry.stroke) : 0;
+      }
+    }
+    EXPECT_EQ(indexed_bytes(), bytes);
+    EXPECT_EQ(freed_bytes_.value_or(before - bytes), before - bytes);
+  }
+
   void reopen(bool as_format_4) {
     lmdb_.reset();
     if (as_format_4) format_4::convert(folder_.path());
@@ -83,7 +105,8 @@ class Trial {
       EXPECT_EQ(lmdb_->rewrite([](const RewriteProgress&) { return true; }), "");
     }
     unsigned calls = 0;
-    lmdb_->pack_old_records([&](const RewriteProgress&) { return ++calls == 1; });
+    const ContinueRewrite once = [&](const RewriteProgress&) { return ++calls == 1; };
+    below(2) == 0 ? lmdb_->pack_old_records(once) : lmdb_->measure(once);
   }
 
   /// Mostly the next op. Some skip numbers, and some go back, to a skipped number or to a used one.
@@ -157,7 +180,9 @@ class Trial {
       return std::tuple(answer.done, answer.removed, answer.expired.to_bytes(), answer.oldest_ts, answer.oldest_removed,
                         answer.oldest_removed_ts);
     };
-    EXPECT_EQ(fields(lmdb_->compact(request)), fields(memory_.compact(request)));
+    const Compacted answer = lmdb_->compact(request);
+    freed_bytes_ = answer.freed_bytes;
+    EXPECT_EQ(fields(answer), fields(memory_.compact(request)));
   }
   void compact() {
     Compact request{1, channel_, random_cursor()};
@@ -186,6 +211,7 @@ class Trial {
     const Origin& origin = any(kOrigins);
     const Seq head = memory_.head(channel_, origin);
     if (head == 0) return;
+    has_damaged_ = true;
     reopen(false);  // a process refuses to repair a stroke twice
     const FoundRecord run = damage_record(folder_.file(), "strokes", channel_, origin, 1 + below(head));
     ASSERT_EQ(lmdb_->read(read_of(channel_)).damaged.at(0).seq, run.first);
@@ -204,6 +230,8 @@ class Trial {
     if (below(3) == 0) read.limit_bytes = below(20'000);
     if (below(3) == 0) read.only = any(kOrigins);
     if (below(3) == 0 && read.removed != Read::Removed::alone) read.since = below(now_ + 9);
+    if (read.only.empty() && !read.since && read.removed == Read::Removed::none && below(2) == 0)
+      read.upto = random_cursor();
     return read;
   }
 
@@ -268,7 +296,7 @@ class Trial {
   const std::uint64_t disorder_ = std::uint64_t{1}
                                   << below(7);  ///< one in so many strokes changes the client or skips ops
   const TemporaryFolder folder_;
-  std::unique_ptr<Store> lmdb_ = open_lmdb(folder_);
+  std::unique_ptr<DiskStore> lmdb_ = open_lmdb(folder_);
   MemoryStore memory_;
   Channel channel_;  ///< of this step
   std::map<Channel, std::map<Origin, std::vector<Append::Item>>> logs_;
@@ -276,6 +304,8 @@ class Trial {
   TimeUs now_ = 1;
   std::uint64_t minutes_ = 0;
   bool has_repaired_ = false;
+  bool has_damaged_ = false;
+  std::optional<std::uint64_t> freed_bytes_;  ///< by this step's compaction
 };
 
 TEST(Differential, AnLmdbStoreAnswersAsAMemoryStoreDoes) {

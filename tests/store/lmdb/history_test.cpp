@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "model/removal_marks.h"
+#include "model/state_hash.h"
 #include "store/disk.h"
 #include "store/each_store.h"
 #include "store/file_repair.h"
@@ -38,7 +39,7 @@ std::vector<std::string> texts(const ReadDone& done) {
   return texts;
 }
 
-ReadDone read_removed(Store& store, Removed removed, const Origin& only = kA, const Cursor& after = {},
+ReadDone read_removed(DiskStore& store, Removed removed, const Origin& only = kA, const Cursor& after = {},
                       std::size_t limit = 1000) {
   Read read = read_of(kDrawing, after, limit);
   read.only = only;
@@ -53,13 +54,13 @@ StrokePtr removal(Seq seq, RangeSet::Ranges of_a, bool for_good = false) {
 }
 
 /// `upto`: of both origins.
-Compacted compact(Store& store, Seq of_a, Seq of_b, std::uint64_t removed_at) {
+Compacted compact(DiskStore& store, Seq of_a, Seq of_b, std::uint64_t removed_at) {
   Compact compact{9, kDrawing, Cursor(Cursor::Map{{kA, of_a}, {kB, of_b}})};
   compact.removed_at = removed_at;
   return store.compact(compact);
 }
 
-Compacted forget(Store& store, std::uint64_t before, TimeUs keep_since = 0) {
+Compacted forget(DiskStore& store, std::uint64_t before, TimeUs keep_since = 0) {
   Compact compact{9, kDrawing, {}};
   compact.forget_before = before;
   compact.keep_since = keep_since;
@@ -80,7 +81,7 @@ TYPED_TEST_SUITE(HistoryContract, Kinds, KindNames);
 
 TYPED_TEST(HistoryContract, RemovedStrokesAreReadInTheirPlace) {
   for (const bool after_restart : {false, true}) {
-    Store& store = after_restart ? this->restarted() : this->store();
+    DiskStore& store = after_restart ? this->restarted() : this->store();
     EXPECT_THAT(texts(read_removed(store, Removed::none)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9"));
     const ReadDone done = read_removed(store, Removed::in_place);
     ASSERT_THAT(texts(done), ElementsAre("1", "2", "3", "4", "5", "6", "7", "8", "9"));
@@ -93,8 +94,37 @@ TYPED_TEST(HistoryContract, RemovedStrokesAreReadInTheirPlace) {
   }
 }
 
+TYPED_TEST(HistoryContract, TakesStrokesFromAnotherStoreOnlyForItsGaps) {
+  DiskStore& store = this->store();
+  ASSERT_EQ(write(store, append_of({removal(2, {{6, 8}}), removal(3, {{7, 7}}, true)})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(store, 9, 3, 0).done);
+  const auto stored = [&store] { return std::get<LookedUp>(store.ask(LookUp{{kDrawing}})).channels.at(0); };
+  store.ask(PutToRest{{{kDrawing, core::state_hash_of(stored().heads), {}}}});
+  Stroke of_fork = *make_stroke(kDrawing, kA, 8);
+  of_fork.op += 100;
+  AddToHistory query{kDrawing, {{std::make_shared<const Stroke>(of_fork), 10}}, false};
+  // The history has 4, and the log has 9. 7 was removed permanently.
+  for (const Seq seq : std::vector<Seq>{9, 7, 6, 4, 6})
+    query.entries.push_back({make_stroke(kDrawing, kA, seq), 50 + seq});
+  query.entries.push_back({make_stroke(kDrawing, "ws3~22222222", 1), 10});
+  const auto add = [&] {
+    const auto added = std::get<AddedToHistory>(store.ask(query));
+    return std::pair(added.done, added.oldest_removed);
+  };
+  EXPECT_THAT(add(), testing::Pair(false, 0U)) << "it may not write";
+  EXPECT_FALSE(stored().is_changed);
+  query.may_write = true;
+  EXPECT_THAT(add(), testing::Pair(true, 56U));
+  EXPECT_TRUE(stored().is_changed) << "so that a crash cannot lose the deadline";
+  query.may_write = false;
+  EXPECT_THAT(add(), testing::Pair(true, 0U)) << "it has them all";
+  const ReadDone history = read_removed(this->restarted(), Removed::alone, {});
+  EXPECT_THAT(texts(history), ElementsAre("3", "4", "5", "6", "1"));
+  EXPECT_THAT(history.removed_at, ElementsAre(100U, 100U, 100U, 56U, 100U));
+}
+
 TYPED_TEST(HistoryContract, PagesEndAndBeginWithinAGap) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   for (const Removed removed : {Removed::in_place, Removed::alone}) {
     Cursor cursor;
     std::vector<std::string> all;
@@ -124,7 +154,7 @@ TYPED_TEST(HistoryContract, AReadSinceATimeBeginsWithinAGap) {
 }
 
 TYPED_TEST(HistoryContract, WithoutATimeStrokesDoNotGoThere) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, append_of({removal(2, {{7, 7}})})).result, WriteResult::ok);
   ASSERT_TRUE(compact(store, 9, 2, 0).done);
   EXPECT_THAT(texts(read_removed(store, Removed::in_place)),
@@ -135,7 +165,7 @@ TYPED_TEST(HistoryContract, WithoutATimeStrokesDoNotGoThere) {
 TYPED_TEST(HistoryContract, WhatIsRemovedForGoodIsHiddenAtOnce) {
   // 4 was removed before, 7 was not. 7 goes to no history later.
   ASSERT_EQ(write(this->store(), append_of({removal(2, {{4, 4}, {7, 7}}, true)})).result, WriteResult::ok);
-  const auto expect_hidden = [](Store& store) {
+  const auto expect_hidden = [](DiskStore& store) {
     const ReadDone done = read_removed(store, Removed::in_place);
     EXPECT_THAT(texts(done), ElementsAre("1", "2", "3", "4-4", "5", "6", "7-7", "8", "9"));
     EXPECT_TRUE(core::is_forgotten(done.forgotten, kA, 7));
@@ -186,7 +216,7 @@ TYPED_TEST(HistoryContract, CompactionFindsAMarkWithoutARemoval) {
 }
 
 TYPED_TEST(HistoryContract, OldEntriesAreForgotten) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_EQ(write(store, append_of({removal(2, {{7, 8}})})).result, WriteResult::ok);
   ASSERT_TRUE(compact(store, 9, 2, 200).done);
   Compacted answer = forget(store, 100);
@@ -205,7 +235,7 @@ TYPED_TEST(HistoryContract, OldEntriesAreForgotten) {
 }
 
 TYPED_TEST(HistoryContract, ADeletedChannelHasNoHistory) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   ASSERT_TRUE(store.erase(kDrawing).done);
   EXPECT_THAT(read_removed(store, Removed::alone).strokes, IsEmpty());
   ASSERT_EQ(write(store, make_append(kDrawing, kA, 1, 9)).result, WriteResult::ok);
@@ -232,7 +262,7 @@ class HistoryOnDisk : public testing::Test {
   }
 
   const TemporaryFolder folder_;
-  std::unique_ptr<Store> store_ = open_lmdb(folder_);
+  std::unique_ptr<TableStore> store_ = open_lmdb(folder_);
 };
 
 TEST_F(HistoryOnDisk, ItsSizeIsReported) {
@@ -260,7 +290,7 @@ TEST_F(HistoryOnDisk, AReadSinceATimeFindsItsFirstStrokeInALongGap) {
 }
 
 TEST_F(HistoryOnDisk, ARewriteBeforeCompactionDoesNotReportPermanentRemovalsAsErased) {
-  Store& store = *store_;
+  DiskStore& store = *store_;
   const auto deleted_since_after_rewrite = [&store] {
     EXPECT_EQ(store.rewrite([](const RewriteProgress&) { return true; }), "");
     return store.usage().deleted_since_us;

@@ -39,14 +39,14 @@ Channel document(const std::string& room) {
 }
 
 /// One more stroke in each channel.
-void draw(Store& store, const std::vector<Channel>& channels) {
+void draw(DiskStore& store, const std::vector<Channel>& channels) {
   Strokes strokes;
   for (const Channel& channel : channels)
     strokes.push_back(make_stroke(channel, kA, store.head(channel, kA) + 1));
   ASSERT_EQ(write(store, append_of(std::move(strokes))).result, WriteResult::ok);
 }
 
-void delete_drawing(Store& store, const Channel& channel) {
+void delete_drawing(DiskStore& store, const Channel& channel) {
   const Seq seq = store.head(kDeletionsChannel, kA) + 1;
   const StrokePtr deletion = make_stroke(kDeletionsChannel, kA, seq, core::DeletedChannels::deletion_of(channel));
   ASSERT_EQ(write(store, append_of({deletion})).result, WriteResult::ok);
@@ -58,7 +58,7 @@ std::string deletion_of(const Channel& channel) {
 
 struct Reader {
   /// The rest of the feed: channels, and deletion_of() for deletions.
-  std::vector<std::string> follow(Store& store) {
+  std::vector<std::string> follow(DiskStore& store) {
     // Otherwise a drawing could come twice, before and after a checkpoint.
     EXPECT_TRUE(store.await_tables(monotonic_ms()));
     std::vector<std::string> found;
@@ -78,7 +78,7 @@ struct Reader {
   bool was_reset = false;
 };
 
-std::vector<Channel> listed(Store& store, NamesWanted wanted) {
+std::vector<Channel> listed(DiskStore& store, NamesWanted wanted) {
   std::vector<Channel> found;
   do {
     const NamePage page = store.names(wanted).value();
@@ -95,7 +95,7 @@ TYPED_TEST(FeedContract, HasEachChangedDrawingOnceAlsoAfterARestart) {
   draw(this->store(), {"a", "b", file_channel("b", kFile), document("plan")});
   draw(this->store(), {"a"});
   EXPECT_THAT(reader.follow(this->store()), UnorderedElementsAre("a", "b", document("plan")));
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   EXPECT_THAT(reader.follow(store), IsEmpty());
   draw(store, {"b"});
   EXPECT_THAT(reader.follow(store), ElementsAre("b"));
@@ -111,7 +111,7 @@ TYPED_TEST(FeedContract, AnEntryHasTheVersionOfItsCursor) {
 }
 
 TYPED_TEST(FeedContract, ADeletionTakesThePlaceOfItsDrawingAndPassesEveryFilter) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   draw(store, {"a1", "b1", document("a/2"), document("b/2")});
   delete_drawing(store, "b1");
   delete_drawing(store, "b1");
@@ -121,7 +121,7 @@ TYPED_TEST(FeedContract, ADeletionTakesThePlaceOfItsDrawingAndPassesEveryFilter)
 }
 
 TYPED_TEST(FeedContract, ACopyThatIsDroppedIsNoChangeAndOneThatReturnsIs) {
-  Store& store = this->store();
+  DiskStore& store = this->store();
   Reader reader;
   draw(store, {"a"});
   reader.follow(store);

@@ -41,12 +41,12 @@ Channel drawing(unsigned number) {
   return "drawing_" + std::to_string(number);
 }
 
-void must_write(Store& store, const Append& append) {
+void must_write(DiskStore& store, const Append& append) {
   ASSERT_EQ(write(store, append).result, WriteResult::ok);
 }
 
 /// A first stroke of the origin in each of the drawings from `first` to before `end`.
-void draw(Store& store, const Origin& origin, unsigned first, unsigned end) {
+void draw(DiskStore& store, const Origin& origin, unsigned first, unsigned end) {
   Strokes strokes;
   for (unsigned number = first; number < end; ++number)
     strokes.push_back(make_stroke(drawing(number), origin, 1));
@@ -64,15 +64,16 @@ StrokePtr revocation(Seq seq, const Revocation& revoked) {
   return make_stroke(kDeletionsChannel, kA, seq, core::revocation_data(revoked));
 }
 
-std::vector<Revocation> revocations(Store& store, std::size_t limit = 10) {
+std::vector<Revocation> revocations(DiskStore& store, std::size_t limit = 10) {
   return std::get<RevocationsListed>(store.ask(ListRevocations{limit})).revocations;
 }
 
-StoredChannel look_up(Store& store, const Channel& channel) {
+StoredChannel look_up(DiskStore& store, const Channel& channel) {
   return std::get<LookedUp>(store.ask(LookUp{{channel}})).channels.at(0);
 }
 
-std::vector<std::pair<std::uint64_t, Channel>> due(Store& store, std::uint64_t until_ms, const DueChannel& after = {}) {
+std::vector<std::pair<std::uint64_t, Channel>> due(DiskStore& store, std::uint64_t until_ms,
+                                                   const DueChannel& after = {}) {
   std::vector<std::pair<std::uint64_t, Channel>> found;
   const auto listed = std::get<DueListed>(store.ask(ListDue{after, until_ms, 100}));
   found.reserve(listed.channels.size());
@@ -81,13 +82,13 @@ std::vector<std::pair<std::uint64_t, Channel>> due(Store& store, std::uint64_t u
   return found;
 }
 
-bool put_to_rest(Store& store, const Channel& channel, const Upkeep& upkeep) {
+bool put_to_rest(DiskStore& store, const Channel& channel, const Upkeep& upkeep) {
   const std::uint64_t state_hash = core::state_hash_of(look_up(store, channel).heads);
   return std::get<PutToRestDone>(store.ask(PutToRest{{{channel, state_hash, upkeep}}})).done;
 }
 
 /// The store's sums for ws1 and ws2 are those of all its heads, in ranges of each depth.
-void expect_right_sums(Store& store, const NodeList& list, std::uint64_t other_list_hash = 0) {
+void expect_right_sums(DiskStore& store, const NodeList& list, std::uint64_t other_list_hash = 0) {
   const core::ClusterMap cluster(list, "ws1");
   SumRanges query{std::make_shared<NodeList>(list), cluster.list_hash(), other_list_hash, "ws1", "ws2", {}};
   for (unsigned depth = 0; depth <= HashPrefix::kDepthMax; ++depth) {
@@ -144,7 +145,7 @@ TYPED_TEST(IndexContract, SumsFollowWritesErasuresListsAndRestarts) {
 
 TYPED_TEST(IndexContract, PagesListEachChannelOnceAndADrawingWithItsFiles) {
   draw(this->store(), kA, 0, 50);
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   draw(store, kB, 40, 60);
   must_write(store, make_append(document_channel(drawing(7)), kA, 1, 1));
   std::vector<std::pair<std::uint64_t, Channel>> all;
@@ -166,7 +167,7 @@ TYPED_TEST(IndexContract, AChannelIsChangedUntilItIsPutToRestAndThenDueByItsPlan
   const Upkeep plans{true, 9000, 5000, 3, 4};
   ASSERT_TRUE(put_to_rest(this->store(), drawing(0), plans));
   this->store().ask(PutToRest{{{drawing(1), 123, plans}}});
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   EXPECT_TRUE(look_up(store, drawing(0)).upkeep == plans);
   EXPECT_FALSE(look_up(store, drawing(0)).is_changed);
   EXPECT_TRUE(look_up(store, drawing(1)).is_changed) << "it has other strokes";
@@ -194,7 +195,7 @@ TYPED_TEST(IndexContract, ADeletedDrawingStaysDeletedAndIsDueUntilItIsErased) {
   EXPECT_TRUE(look_up(this->store(), document_channel(drawing(0))).deletion);
   EXPECT_FALSE(look_up(this->store(), drawing(1)).deletion);
   EXPECT_EQ(this->store().at_start().deletions, 2U);
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   put_to_rest(store, drawing(0), {});
   EXPECT_THAT(due(store, kDeletedDueMs, {kDeletedDueMs}), ElementsAre(std::pair(kDeletedDueMs, drawing(0))));
   ASSERT_TRUE(store.erase(drawing(0)).done);
@@ -210,7 +211,7 @@ TYPED_TEST(IndexContract, RevocationsAreListedByTheirEndAndReplaceLostStrokes) {
              append_of({revocation(1, kEndsFirst), revocation(2, kEndsFirst), revocation(3, kEndsLast)}));
   EXPECT_THAT(revocations(this->store()), ElementsAre(kEndsLast, kEndsFirst));
   EXPECT_THAT(revocations(this->store(), 1), ElementsAre(kEndsLast));
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   EXPECT_THAT(revocations(store), ElementsAre(kEndsLast, kEndsFirst));
   EXPECT_EQ(store.at_start().deletions, 0U);
   EXPECT_TRUE(std::get<DrawingsFiltered>(store.ask(FilterDrawings{10})).filter);
@@ -232,7 +233,7 @@ TYPED_TEST(IndexContract, ACopyThatIsGivenAwayLeavesARecordAndCanComeBack) {
   EXPECT_EQ(gone.channels, 1U);
   EXPECT_EQ(gone.strokes, 5000U);
   EXPECT_EQ(this->store().usage().channels, 1U);
-  Store& store = this->restarted();
+  DiskStore& store = this->restarted();
   EXPECT_THAT(look_up(store, "long").heads, IsEmpty());
   EXPECT_EQ(look_up(store, "long").given, own);
   EXPECT_FALSE(look_up(store, "edited").given);

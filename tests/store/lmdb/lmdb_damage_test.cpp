@@ -89,7 +89,7 @@ struct DamagedGap {
   }
 
   const TemporaryFolder folder;
-  const std::unique_ptr<Store> store = open_lmdb(folder);
+  const std::unique_ptr<DiskStore> store = open_lmdb(folder);
   const Cursor all = Cursor(Cursor::Map{{kA, 9}, {kB, 1}});
 };
 

@@ -502,7 +502,7 @@ class LmdbStoreFaults : public testing::Test {
   }
 
   TemporaryFolder folder_;
-  std::unique_ptr<Store> store_;
+  std::unique_ptr<DiskStore> store_;
   FaultsEnd at_the_end_;
 };
 

@@ -39,7 +39,7 @@ class GuardedPages : public testing::Test {
   }
 
   const TemporaryFolder folder_;
-  const std::unique_ptr<Store> store_ = open_lmdb(folder_);
+  const std::unique_ptr<DiskStore> store_ = open_lmdb(folder_);
   PageFile file_{folder_.file(), page_bytes_of(folder_.file()), PageFile::Access::fast};
 };
 

@@ -110,7 +110,7 @@ class RunTable : public testing::Test {
 
   const Append drawn_ = append_with("plan", kA, 1, kLast, [](Seq seq) { return marker(seq) + pen_data(190, seq); });
   const TemporaryFolder folder_;
-  std::unique_ptr<Store> store_ = open_lmdb(folder_);
+  std::unique_ptr<DiskStore> store_ = open_lmdb(folder_);
 };
 
 TEST_F(RunTable, StrokesFromTheMiddleOfARunMoveToTheHistory) {

@@ -29,7 +29,7 @@ struct Pass {
   std::vector<std::string> missing;  ///< "channel origin seq"
 };
 
-Pass check_all(Store& store) {
+Pass check_all(DiskStore& store) {
   Pass pass;
   std::string from;
   do {
@@ -58,7 +58,7 @@ std::string bytes_of(std::uint64_t number) {
 }
 
 /// 300 strokes of two origins in each of three channels.
-void fill(Store& store) {
+void fill(DiskStore& store) {
   for (const char* channel : {"drawing", "other", "third"}) {
     for (const Origin& origin : {kA, kB}) {
       ASSERT_EQ(write(store, append_with(channel, origin, 1, 300, data_of)).result, WriteResult::ok);
@@ -66,7 +66,7 @@ void fill(Store& store) {
   }
 }
 
-void repair(Store& store, const Channel& channel, const Origin& origin, std::vector<Seq> seqs) {
+void repair(DiskStore& store, const Channel& channel, const Origin& origin, std::vector<Seq> seqs) {
   Repair repair;
   for (const Seq seq : seqs)
     repair.strokes.push_back(make_stroke(channel, origin, seq, data_of(seq)));
@@ -94,7 +94,7 @@ class StoreCheckTest : public testing::Test {
   }
 
   const TemporaryFolder folder_;
-  std::unique_ptr<Store> store_ = open_lmdb(folder_);
+  std::unique_ptr<DiskStore> store_ = open_lmdb(folder_);
 };
 
 TEST_F(StoreCheckTest, AnIntactStoreIsReadWhole) {

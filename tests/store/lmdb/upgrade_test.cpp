@@ -25,7 +25,7 @@ bool go_on(const RewriteProgress&) {
 }
 
 /// As a node does. Returns why it has stopped.
-std::string upgrade(Store& store, const ContinueRewrite& continues = go_on) {
+std::string upgrade(DiskStore& store, const ContinueRewrite& continues = go_on) {
   const std::string failure = store.pack_old_records(continues);
   return store.usage().upgrade == Upgrade::shrinking ? store.rewrite(continues) : failure;
 }
@@ -47,7 +47,7 @@ class StoreUpgrade : public testing::Test {
     format_4::convert(folder);
   }
 
-  void expect_content(Store& store) const {
+  void expect_content(DiskStore& store) const {
     Read read = read_of("plan");
     read.removed = Read::Removed::in_place;
     const ReadDone done = store.read(read);
@@ -58,7 +58,7 @@ class StoreUpgrade : public testing::Test {
       ASSERT_EQ(store.find_op("plan", "client-of-ws1", op).value().seq, op <= kRemoved ? 0 : op);
     EXPECT_EQ(store.usage().history_strokes, kRemoved + 1);
   }
-  void expect_unchanged(Store& store) const {
+  void expect_unchanged(DiskStore& store) const {
     expect_content(store);
     EXPECT_EQ(store.usage().strokes, kLast - kRemoved + 2);
     const ChangePage page = store.changes({feed_}).value();

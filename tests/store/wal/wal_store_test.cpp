@@ -12,7 +12,7 @@
 #include "store/faults.h"
 #include "store/file_repair.h"
 #include "store/wal/wal_store.h"
-#include "support/memory_store.h"
+#include "support/fake_tables.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::wal_store_test {
@@ -26,7 +26,7 @@ const Origin kB = "ws2~00000000";
 constexpr std::chrono::hours kNever{1};
 constexpr std::chrono::milliseconds kNow{0};
 
-std::vector<Seq> seqs_of(Store& store, const Channel& channel, const Origin& origin) {
+std::vector<Seq> seqs_of(DiskStore& store, const Channel& channel, const Origin& origin) {
   Read read = read_of(channel);
   read.only = origin;
   std::vector<Seq> seqs;
@@ -50,26 +50,29 @@ void copy_files(const TemporaryFolder& from, const TemporaryFolder& to) {
 }
 
 /// A substitute for LMDB whose appends can fail.
-class FakeLmdb : public MemoryStore {
+class FakeLmdb : public FakeTables {
  public:
   WriteOutcome append(const std::vector<const Append*>& groups) override {
     if (full_ || strokes_in(groups) > room_) return {WriteResult::full, "no room"};
+    while (hangs_)
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
     if (broken_) return {WriteResult::fatal, "the disk is gone"};
-    return MemoryStore::append(groups);
+    return FakeTables::append(groups);
   }
 
   std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override {
     ++op_look_ups_;
-    return MemoryStore::find_op(channel, client, op);
+    return FakeTables::find_op(channel, client, op);
   }
   Op highest_op(const Channel& channel, const ClientName& client) override {
     ++op_look_ups_;
-    return MemoryStore::highest_op(channel, client);
+    return FakeTables::highest_op(channel, client);
   }
 
   std::atomic<unsigned> op_look_ups_{0};
   std::atomic<bool> full_{false};
   std::atomic<bool> broken_{false};
+  std::atomic<bool> hangs_{false};
   std::atomic<std::size_t> room_{SIZE_MAX};  ///< strokes that one transaction can take
 
  private:
@@ -83,7 +86,7 @@ class FakeLmdb : public MemoryStore {
 
 struct WithFakeLmdb {
   explicit WithFakeLmdb(std::chrono::milliseconds checkpoint_after, std::size_t blocks = 64)
-      : store(std::make_unique<WalStore>(std::unique_ptr<Store>(lmdb),
+      : store(std::make_unique<WalStore>(std::unique_ptr<TableStore>(lmdb),
                                          WalSettings{folder.path(), blocks * kWalBlockBytes, checkpoint_after})) {}
 
   TemporaryFolder folder;
@@ -288,6 +291,28 @@ TEST(WalStore, ACheckpointFollowsAfterItsDelay) {
   EXPECT_TRUE(soon([&] { return with.lmdb->head("drawing", kA) == 5; }));
   ASSERT_EQ(write(*with.store, make_append("drawing", kA, 6, 6)).result, WriteResult::ok);
   EXPECT_TRUE(soon([&] { return with.lmdb->head("drawing", kA) == 6; }));
+}
+
+TEST(WalStore, ABacklogIsReportedLongBeforeAWriterHasToWait) {
+  const WithFakeLmdb wal(kNever);
+  wal.lmdb->hangs_ = true;
+  const std::string data(kWalBlockBytes / 2, 'x');
+  Seq seq = 0;
+  const auto append = [&] {
+    ++seq;
+    EXPECT_EQ(write(*wal.store, make_append("drawing", kA, seq, seq, data)).result, WriteResult::ok);
+  };
+  while (!wal.store->has_backlog())
+    append();
+  const Seq in_one_and_a_half_segments = seq;
+  EXPECT_GT(seq, 64U);
+  while (seq < in_one_and_a_half_segments / 4 * 5)
+    append();
+  EXPECT_TRUE(wal.store->has_backlog());
+
+  wal.lmdb->hangs_ = false;
+  EXPECT_TRUE(soon([&] { return !wal.store->has_backlog(); }));
+  EXPECT_TRUE(soon([&] { return wal.lmdb->head("drawing", kA) == seq; })) << "the next checkpoint follows at once";
 }
 
 TEST(WalStore, ALargeGroupGoesToLmdbAfterAllEarlierStrokes) {

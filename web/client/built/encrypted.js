@@ -143,7 +143,10 @@ function encryptedFetch(fetch, strokes, sealer, crypto) {
     const answer = await fetch(address, options);
     const json = async () => {
       const page = JSON.parse(await answer.text());
-      return { ...page, strokes: await strokes.readAll(page.strokes) };
+      const read = await strokes.readAll(page.strokes);
+      for (const [i, { data }] of page.strokes.entries())
+        if (data !== void 0 && !("data" in read[i])) Object.defineProperty(read[i], "_unread", { value: data });
+      return { ...page, strokes: read };
     };
     return answer.ok ? Object.assign(answer, { json }) : answer;
   }
@@ -173,21 +176,25 @@ var Reading = class {
   #hasReadOwn = false;
   #hasReadEarlier = false;
   // own strokes from before this page, or from after the board was open
-  /** The origin and the seq of each stroke: some arrive several times. */
+  /** The origin, the seq and the channel of each stroke: some arrive several times. */
   #sealed = /* @__PURE__ */ new Set();
   #plain = /* @__PURE__ */ new Set();
+  /** Those that were counted and then removed. A later subscription gets them again, and may close before their removal. */
+  #removed = /* @__PURE__ */ new Set();
   /** @param {(unread: Unread) => void} changed */
   constructor(changed) {
     this.#changed = changed;
   }
   /** For restore(), because nodes do not send the strokes again that are in the browser's copy of the board. */
-  get kept() {
-    return { hasRead: this.#hasRead, sealed: [...this.#sealed], plain: [...this.#plain] };
+  kept(channel) {
+    const end = ` ${channel}`;
+    const of = (list) => [...list].flatMap((place) => place.endsWith(end) ? [place.slice(0, -end.length)] : []);
+    return { hasRead: this.#hasRead, sealed: of(this.#sealed), plain: of(this.#plain) };
   }
-  restore({ hasRead, sealed, plain }) {
+  restore(channel, { hasRead, sealed, plain }) {
     this.#hasRead ||= hasRead;
-    for (const place of sealed) this.#sealed.add(place);
-    for (const place of plain) this.#plain.add(place);
+    for (const place of sealed) this.#sealed.add(`${place} ${channel}`);
+    for (const place of plain) this.#plain.add(`${place} ${channel}`);
     this.#report();
   }
   /** A stroke was read that others have drawn. */
@@ -203,21 +210,26 @@ var Reading = class {
   /**
    * A stroke cannot be read.
    *
+   * @param {string} channel
    * @param {string} origin
    * @param {number} seq
    * @param {boolean} isSealed
    */
-  failed(origin, seq, isSealed2) {
+  failed(channel, origin, seq, isSealed2) {
     const list = isSealed2 ? this.#sealed : this.#plain;
-    if (list.size < LISTED_MAX) list.add(`${origin} ${seq}`);
+    const place = `${origin} ${seq} ${channel}`;
+    if (list.size < LISTED_MAX && !this.#removed.has(place)) list.add(place);
     this.#report();
   }
-  /** @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
-  removed(removes) {
+  /** @param {string} channel @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
+  removed(channel, removes) {
     for (const list of [this.#sealed, this.#plain]) {
       for (const place of list) {
-        const [origin, seq] = place.split(" ");
-        if (removes[origin]?.some(([first, last]) => first <= Number(seq) && Number(seq) <= last)) list.delete(place);
+        const [origin, seq, name] = place.split(" ");
+        const isNamed = removes[origin]?.some(([first, last]) => first <= Number(seq) && Number(seq) <= last);
+        if (name !== channel || !isNamed) continue;
+        list.delete(place);
+        if (this.#removed.size < LISTED_MAX) this.#removed.add(place);
       }
     }
     this.#report();
@@ -373,9 +385,9 @@ function encryptedSocket(WebSocket, strokes, sealer, reading, fetch) {
   const opened = (message, text) => {
     switch (message.type) {
       case "stroke":
-        return strokes.receive([message]).then(([stroke]) => JSON.stringify(stroke));
+        return strokes.receive(message.channel, [message]).then(([stroke]) => JSON.stringify(stroke));
       case "strokes":
-        return strokes.receive(message.strokes).then((read) => JSON.stringify({ ...message, strokes: read }));
+        return strokes.receive(message.channel, message.strokes).then((read) => JSON.stringify({ ...message, strokes: read }));
       case "signal":
         return strokes.open("signal", message.data).then((read) => read && JSON.stringify({ ...message, ...read }));
       case "presence":
@@ -495,15 +507,15 @@ var EncryptedStorage = class {
     const { files, unread, drawing } = JSON.parse(text);
     for (const name of files) this.#strokes.addFile(name);
     if (drawing.strokes.some((stroke) => "data" in stroke)) this.#reading.readOwn(false);
-    this.#reading.restore(unread);
+    this.#reading.restore(channel, unread);
     return drawing;
   }
   async keepCopy(channel, text) {
     if (this.#reading.wrongKey) return;
-    await this.#writing.add(text && this.#sealCopy(text), (ready) => this.#kept?.keepCopy(channel, ready));
+    await this.#writing.add(text && this.#sealCopy(channel, text), (ready) => this.#kept?.keepCopy(channel, ready));
   }
-  async #sealCopy(drawing) {
-    const more = JSON.stringify({ files: this.#strokes.files, unread: this.#reading.kept });
+  async #sealCopy(channel, drawing) {
+    const more = JSON.stringify({ files: this.#strokes.files, unread: this.#reading.kept(channel) });
     const text = `${more.slice(0, -1)},"drawing":${drawing}}`;
     return JSON.stringify({ sealed: await this.#sealer.sealText("copy", text) });
   }
@@ -621,13 +633,13 @@ var Strokes = class {
     return { ...rest, ...await this.open("stroke", data) };
   }
   /** The same for the strokes of an open channel. It counts those that cannot be read. */
-  async receive(strokes) {
+  async receive(channel, strokes) {
     const read = await this.readAll(strokes);
     for (const [i, { data, origin, seq, first, client, op, removes }] of strokes.entries()) {
-      if (first) this.#reading.removed({ [origin]: [[first, data === void 0 ? seq : seq - 1]] });
-      if (removes) this.#reading.removed(removes);
+      if (first) this.#reading.removed(channel, { [origin]: [[first, data === void 0 ? seq : seq - 1]] });
+      if (removes) this.#reading.removed(channel, removes);
       if (data === void 0) continue;
-      if (!("data" in read[i])) this.#reading.failed(origin, seq, isSealed(data));
+      if (!("data" in read[i])) this.#reading.failed(channel, origin, seq, isSealed(data));
       else if (client === this.client) this.#reading.readOwn(this.#own.has(op));
       else this.#reading.succeeded();
     }

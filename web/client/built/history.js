@@ -145,7 +145,7 @@ var Timeline = class {
     return this.#result;
   }
   #calculate() {
-    const removals = [...this.#removals.values()].sort((a, b) => (a.ts ?? -Infinity) - (b.ts ?? -Infinity));
+    const removals = datedGaps([...this.#removals.values()]).sort((a, b) => (a.ts ?? -Infinity) - (b.ts ?? -Infinity));
     this.#expunge(removals);
     const lists = /* @__PURE__ */ new Map();
     for (const [origin, strokes] of this.#strokes) lists.set(origin, new RemovableList(strokes.values()));
@@ -177,6 +177,15 @@ var Timeline = class {
     }
   }
 };
+function datedGaps(removals) {
+  const permanent = removals.filter(({ ts, removes }) => ts !== void 0 && Object.keys(removes).some((name) => EXPUNGED.test(name))).sort((a, b) => b.ts - a.ts);
+  return removals.map((gap) => {
+    const { origin, seq, first = seq } = gap;
+    const isNamed = ({ removes }) => removes[`${epochOf(origin)}~expunged`]?.some(([from, to]) => from <= seq && first <= to);
+    const { ts, client, user } = gap.ts === void 0 && permanent.find(isNamed) || gap;
+    return ts === gap.ts ? gap : { ...gap, ts, client, user };
+  });
+}
 var RemovableList = class {
   /** The place of the next entry that is not removed, as far as it is known. @type {number[]} */
   #next;

@@ -57,6 +57,7 @@ function refuse(name, expected) {
   throw new TypeError(`${name} must be ${expected}`);
 }
 var classOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
+var isBytes = (value) => classOf(value) === "Uint8Array";
 var losesContent = (value) => typeof value === "object" && WITHOUT_JSON.includes(classOf(value)) && value.size !== 0;
 var isOn = (value) => typeof value === "string" ? !NO.test(value) : Boolean(value);
 var ANY = (value) => value;
@@ -145,12 +146,13 @@ var RANGE = ["since", "until", "before", "after"];
 var PARTS = ["version", "etag", "since", "until", "after", "strokes", "ids", "seq", "prefix", "filter", "where"];
 var DEADLINES = ["signal", "timeout", "timeoutMs"];
 function CERTIFICATES(value, name) {
-  const textOf = (one) => String(one instanceof Uint8Array ? Buffer.from(one) : one);
+  const textOf = (one) => String(isBytes(one) ? Buffer.from(one) : one);
   if (value && ![value].flat().some((one) => textOf(one).includes("-----BEGIN")))
     warnOnce(`${name} has no certificate in PEM: pass the text of the file, not its name`);
   return value;
 }
 var VERSION = (value) => /^(?:W\/)?"?(\w+)"?$/.exec(String(value))?.[1];
+var POSITION = (value, name) => typeof value === "string" || value === false ? value || void 0 : refuse(name, "the `before` of an earlier result");
 var FILTER = (value, name) => value === "" ? refuse(name, "a string that is not empty") : NAME(value, name);
 function SIGNAL(value, name) {
   if (!value) return void 0;
@@ -186,8 +188,8 @@ var PUBLISH = {
 var HISTORY = {
   call: "history()",
   options: { cursor: TABLE, partial: FLAG },
-  ambiguousOptions: { last: COUNT },
-  ambiguous: [...RANGE, "removed"],
+  ambiguousOptions: { last: COUNT, before: POSITION },
+  ambiguous: ["since", "until", "after", "removed"],
   ignored: [...DEADLINES, "limit"]
 };
 var DOCUMENT = {
@@ -265,6 +267,7 @@ function withQuery(path, query) {
 var import_node_http = __toESM(require("node:http"), 1);
 var import_node_https = __toESM(require("node:https"), 1);
 var import_promises = require("node:timers/promises");
+var import_node_util = require("node:util");
 var AVOID_MS = 6e4;
 var CallError = class extends Error {
   /**
@@ -284,7 +287,7 @@ function objectOf({ status, body }) {
   const foreign = () => new CallError("bad_answer", `the answer with status ${status} is not from an inkmesh node`, status);
   let value;
   try {
-    value = JSON.parse(new TextDecoder().decode(body));
+    value = JSON.parse(new import_node_util.TextDecoder().decode(body));
   } catch {
     throw foreign();
   }
@@ -402,21 +405,30 @@ var import_promises2 = require("node:timers/promises");
 
 // client/number_ranges.js
 var REMOVES_BYTES_MAX = 48 * 1024;
+var UNPROVEN = /^(\w{8})-(\d+)[eo]?~unproven$/;
 var NumberRanges = class {
   /** @type {Removes} Sorted, and neither overlapping nor adjacent. */
   all = {};
+  /** @type {Map<string, Map<string, number>>} By epoch: its unproven names, and their times. */
+  #unproven = /* @__PURE__ */ new Map();
   /** @param {Removes} [removes] */
   constructor(removes = {}) {
     this.add(removes);
   }
-  /** @param {{origin: string, seq: number}} stroke */
-  has({ origin, seq }) {
+  /** @param {{origin: string, seq: number, ts?: number}} stroke */
+  has({ origin, seq, ts }) {
+    for (const [name, latest] of this.#unproven.get(origin?.slice(-8)) ?? [])
+      if (ts <= latest && this.has({ origin: name, seq })) return true;
     const ranges = this.all[origin] ?? [];
     return ranges[countWhile(ranges, ([, last]) => last < seq)]?.[0] <= seq;
   }
   /** @param {Removes} removes Ranges in any order. */
   add(removes) {
-    for (const origin in removes) this.all[origin] = joined([...this.all[origin] ?? [], ...removes[origin]]);
+    for (const origin in removes) {
+      this.all[origin] = joined([...this.all[origin] ?? [], ...removes[origin]]);
+      const [, epoch, latest] = UNPROVEN.exec(origin) ?? [];
+      if (epoch) this.#unproven.set(epoch, (this.#unproven.get(epoch) ?? /* @__PURE__ */ new Map()).set(origin, +latest));
+    }
   }
 };
 function countWhile(list, isBefore) {
@@ -446,6 +458,7 @@ function compareStrokes(a, b) {
 var comparePlaces = (a, b) => compareStrokes(a.place ?? a, b.place ?? b) || compareStrokes(a, b);
 var opKey = ({ client, op }) => `${client} ${op}`;
 var VERSION2 = "~replaced";
+var UNPROVEN_LEAD_US = 12e7;
 function shapeOf({ client = "", op, removes }) {
   for (const name in removes) if (name.endsWith(VERSION2)) return name;
   let hash = 0;
@@ -574,9 +587,12 @@ var Drawing = class {
 function namedBy(strokes) {
   const named = {};
   for (const stroke of strokes) {
-    const { origin, seq, first = seq, removes } = stroke;
+    const { origin, seq, first = seq, ts, removes } = stroke;
     const last = "data" in stroke ? seq - 1 : seq;
     addNumbers(named, removes);
+    for (const name in origin && removes) {
+      if (name.endsWith("~unproven") && !(parseInt(name.slice(9)) <= ts + UNPROVEN_LEAD_US)) delete named[name];
+    }
     if (first <= last) addNumbers(named, { [origin]: [[first, last]] });
   }
   return named;
@@ -586,16 +602,47 @@ function addNumbers(removes, more) {
 }
 
 // server/reads.js
+var LAST_MAX = 1e4;
+var UNKNOWN = "unknown";
 var incomplete = () => new CallError("incomplete", "nodes that may have more do not answer");
 var withoutVersion = () => new CallError("bad_answer", "the answer has no version: it needs release 0.3.0");
-async function readHistory(nodes, channel, { last, ...options }) {
-  if (last === void 0 || options.cursor) return readLog(nodes, channel, options);
-  const log = await readLog(nodes, channel, { ...options, last }).catch((error) => {
-    if (error instanceof CallError && error.status === 400) return readLog(nodes, channel, options);
+var cannotScrollBack = () => new CallError(
+  "bad_answer",
+  "a node of release 0.5.0 or earlier has answered, which cannot scroll back: start again after its upgrade"
+);
+async function readHistory(nodes, channel, { last, before, ...options }) {
+  if (last === void 0 || options.cursor) {
+    if (before) refuse("before", "passed with last, and without a cursor");
+    return readLog(nodes, channel, options);
+  }
+  if (before === UNKNOWN) throw cannotScrollBack();
+  const history = before ? { strokes: [], cursor: {}, version: "", complete: true, before } : await readNewest(nodes, channel, last, options);
+  while (history.strokes.length < last && history.before && history.before !== UNKNOWN) {
+    const rest = { last: Math.min(last - history.strokes.length, LAST_MAX), before: history.before };
+    const page = await readEarlierPage(nodes, channel, { ...options, ...rest });
+    history.strokes = [...page.strokes, ...history.strokes];
+    history.before = page.before;
+    history.complete &&= page.complete;
+  }
+  return { ...history, visible: () => visibleOf(history.strokes) };
+}
+async function readNewest(nodes, channel, last, options) {
+  let log = await readLog(nodes, channel, { ...options, last: Math.min(last, LAST_MAX) }).catch((error) => {
+    if (error instanceof CallError && error.status === 400) return void 0;
     throw error;
   });
-  const strokes = last > 0 ? log.visible().slice(-last) : [];
-  return { ...log, strokes, visible: () => visibleOf(strokes) };
+  if (log?.before !== void 0) return log;
+  if (!log || last > LAST_MAX) log = await readLog(nodes, channel, options);
+  return { ...log, strokes: last > 0 ? log.visible().slice(-last) : [], before: UNKNOWN };
+}
+function readEarlierPage(nodes, channel, { last, before, partial, retryMs }) {
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (page.before === void 0) throw cannotScrollBack();
+    if (!(page.complete || partial)) throw incomplete();
+    return page;
+  };
+  return nodes.call(withQuery(`${channelPath(channel)}/strokes`, { last, before }), { retryMs, read });
 }
 function visibleOf(strokes) {
   const drawing = new Drawing();
@@ -612,10 +659,12 @@ async function readLog(nodes, channel, { cursor, last, partial, retryMs }) {
   const strokes = [];
   const visible = () => visibleOf(strokes);
   for (; ; ) {
-    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor, last }), { retryMs, read });
+    const query = last === void 0 ? { cursor } : { last, plain: 1 };
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, query), { retryMs, read });
     strokes.push(...page.strokes);
     [cursor, last] = [page.cursor, void 0];
-    if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
+    const { version, complete, before } = page;
+    if (!page.more) return { strokes, visible, cursor, version, complete, ...before !== void 0 && { before } };
   }
 }
 function readDocument(nodes, path, { version, partial, retryMs }) {
@@ -860,15 +909,13 @@ var OURS = ["sub", "name", "color", "jti", "channels", "rooms", "aud", "iat", "n
 var REFUSED = { ttl: "ttlS", ttlS: "ttlS", ttlMs: "ttlS", ttlSeconds: "ttlS", expiresIn: "ttlS", notBefore: "nbf" };
 var DOUBTFUL = { expiresAt: "ttlS", maxAge: "ttlS", subject: "sub", userId: "sub", jwtid: "jti" };
 function keyOfSecret(secret) {
-  const bytes = Buffer.from(
-    secret instanceof Uint8Array ? secret : secret.trim?.() ?? refuse("secret", "a string or a Buffer")
-  );
+  const bytes = Buffer.from(isBytes(secret) ? secret : secret.trim?.() ?? refuse("secret", "a string or a Buffer"));
   const key = Buffer.from(bytes.toString("latin1").replace(/^[\t-\r ]+|[\t-\r ]+$/g, ""), "latin1");
   if (key.length < 32)
     throw new TypeError("the secret must have at least 32 bytes: pass the text of the file, not its name");
   return key;
 }
-var bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.from(token) : token || "").trim();
+var bearerOf = (token) => String(isBytes(token) ? Buffer.from(token) : token || "").trim();
 var isRights = (value) => typeof value === "object" && Object.values(value).every((right) => !Array.isArray(value) && ["none", "read", "write", "admin"].includes(right));
 function hasException(rights) {
   const prefixes = Object.keys(rights).filter((pattern) => pattern.endsWith("*") && rights[pattern] !== "none");
@@ -1002,8 +1049,9 @@ var Client = class {
    * All strokes of a drawing, or those after a cursor.
    *
    * @param {string} channel
-   * @param {{cursor?: Record<string, number>, last?: number, partial?: boolean}} [options] `last`: only this number of the newest
-   *   visible strokes, in painting order. A cursor overrides it. `partial`: an incomplete read is no error.
+   * @param {{cursor?: Record<string, number>, last?: number, before?: string | null, partial?: boolean}} [options] `last`: only this
+   *   number of the newest visible strokes, in painting order. A cursor overrides it. `before`, with `last`: scrolls back from the
+   *   `before` of an earlier result. The result's `cursor` and `version` are empty. `partial`: an incomplete read is no error.
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {

@@ -195,11 +195,15 @@ test('every piece of code in docs/apps/javascript.md runs', async () => {
           stroke: drawing.strokes[0],
           movedShape: { n: 2 },
           notice: {},
+          older: {},
           file: new Blob(['pixels'], { type: 'image/png' }),
           isTouched: () => true,
           repaint: () => {},
           showLogin: () => {},
           count: () => {},
+          channel: name,
+          useEffect: (mount) => mount()(),
+          setStrokes: () => {},
         };
         const AsyncFunction = (async () => {}).constructor;
         await new AsyncFunction(...Object.keys(given), `{ ${text} }`)(...Object.values(given));

@@ -1,10 +1,12 @@
-// Removals with real nodes. INKMESH_BIN is the program of the nodes.
+// Removals, and users that share a client, with real nodes. INKMESH_BIN is the program of the nodes.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
 import { Cluster, httpGet } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
+import { Random } from '../../../tests/faults/random.mjs';
 import { Editor, InkmeshClient } from '../../client/inkmesh.js';
+import { Sharing, dataOf } from '../support/sharing.mjs';
 
 const clients = [];
 let cluster;
@@ -66,6 +68,54 @@ test('undo, redo, erase and clear at three nodes, of which one is killed at a ti
   );
   for (const { broken } of [...people, late]) assert.deepEqual(broken, []);
 });
+
+/** Its handshakes fail, because nodes have no WebSocket at this path. */
+class Blocked extends WebSocket {
+  constructor(url, protocols) {
+    super(`${url}-blocked`, protocols);
+  }
+}
+
+for (const [transport, options] of Object.entries({ websocket: {}, http: { WebSocket: Blocked, fallback: true } })) {
+  const connect = (isShared) => {
+    const client = new InkmeshClient({ urls: cluster.urls, WebSocket, ...(isShared && options) });
+    clients.push(client);
+    return client;
+  };
+
+  test(`users of one client open, close and fail over in any order: ${transport}`, async () => {
+    const shared = connect(true);
+    await until('it is connected', () => shared.state.phase === 'connected');
+    assert.equal(shared.state.transport, transport);
+    const world = {
+      connect: (isShared) => (isShared ? shared : connect()),
+      failOver: (client) => client.state.phase === 'connected' && client._connection.leave(),
+      pass: () => new Promise((resolve) => setTimeout(resolve, 10)),
+      until,
+    };
+    const seed = Number(process.env.INKMESH_SHARING_SEED ?? 1);
+    const sharing = new Sharing(world, new Random(seed), { channel: `drawing_sharing_${transport}` });
+    await sharing.run(120);
+    assert.ok(sharing.compared > 0);
+  });
+
+  test(`users of one client start at different places: ${transport}`, async () => {
+    const [client, channel] = [connect(true), `drawing_starts_${transport}`];
+    const acks = [];
+    for (const n of [1, 2, 3, 4]) acks.push(await client.publish(channel, { n }).acked);
+    const cursor = { [acks[0].origin]: acks[0].seq };
+    const starts = [{ last: 1 }, { cursor: { a: -1 } }, { since: acks[2].ts }, { cursor }, { live: true }, {}];
+    const users = starts.map((start) => ({ subscription: client.subscribe(channel, start), strokes: [] }));
+    for (const { subscription, strokes } of users) subscription.on('strokes', (more) => strokes.push(...more));
+    const [last, { subscription: invalid }, ...others] = users;
+    await until('all are live', () => [last, ...others].every(({ subscription }) => subscription.complete));
+    assert.equal(invalid.state, 'refused');
+    client.publish(channel, { n: 5 });
+    await until('all have the new stroke', () => [last, ...others].every((user) => dataOf(user).includes(5)));
+    const shown = [last, ...others].map((user) => [...new Set(dataOf(user))].sort().join(''));
+    assert.deepEqual(shown, ['45', '345', '2345', '5', '12345']);
+  });
+}
 
 test('after nodes have deleted removed strokes, old and new readers show the same', async () => {
   const ann = await edit('drawing_gaps', 0, { stay: true }); // so each stroke is stored under one number

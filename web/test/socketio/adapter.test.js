@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
+import { Server } from 'socket.io';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { freePort, until } from '../../../tests/e2e/support/process.mjs';
 import { Relay } from '../../../tests/e2e/support/relay.mjs';
@@ -50,6 +51,29 @@ withServers('rooms, exceptions and local events', {}, async ({ servers: [a], cli
   assert.equal((await a.fetchSockets()).length, 2);
 });
 
+withServers('each call with `local` stays at its server', {}, async ({ application, servers: [a, b], clients }) => {
+  const second = await application.connect(a);
+  const own = new Set([clients[0].id, second.id]);
+  const socket = a.sockets.sockets.get(second.id);
+  a.socketsJoin('room');
+  for (const selection of [a.local, a.of('/').local, a.in('room').local, a.local.timeout(1).in('room'), socket.local])
+    assert.deepEqual(await selection.allSockets(), own);
+  assert.deepEqual(await a.local.in(clients[1].id).allSockets(), new Set());
+  assert.deepEqual(new Set((await a.local.in('room').fetchSockets()).map(({ id }) => id)), own);
+  assert.equal((await a.in('room').allSockets()).size, 4);
+  assert.deepEqual(await new Server().local.allSockets(), new Set(), 'other adapters still work');
+
+  a.local.socketsJoin('here');
+  assert.deepEqual(await a.in('here').allSockets(), own);
+  a.local.socketsLeave('room');
+  a.local.volatile.emit('event', 'local');
+  a.local.disconnectSockets();
+  assert.deepEqual(await a.in('room').allSockets(), new Set([clients[1].id, clients[2].id]));
+  b.emit('event', 'end');
+  await arrived([clients[1]], 'end');
+  assert.deepEqual(clients[1].got, ['end']);
+});
+
 withServers('values and bursts arrive unchanged', {}, async ({ servers: [a], clients: [own, other] }) => {
   const values = [
     { files: [randomBytes(200_000), new Uint16Array([1, 2, 3]).subarray(1), new ArrayBuffer(2)], at: new Date(0) },
@@ -87,6 +111,27 @@ withServers('acknowledgements of clients and servers', {}, async ({ servers, cli
 
   await c.close();
   assert.deepEqual(await a.serverSideEmitWithAck('add', 10), [11]);
+});
+
+test('the callbacks for a silent client of another server end with their request, and not before', async (t) => {
+  const application = new Application();
+  t.after(() => application.stop());
+  const [a, b] = await application.serveAll(cluster.nodes.slice(0, 2));
+  const [silent, talking] = [await application.connect(b), await application.connect(b)];
+  const unanswered = [];
+  silent.on('ask', (answer) => unanswered.push(answer));
+  talking.on('ask', (answer) => answer('at once'));
+  const patient = a.timeout(60_000).emitWithAck('ask');
+  const [remote] = await a.in(silent.id).fetchSockets();
+  const hasty = [a.timeout(50), a.to(silent.id).timeout(50), a.volatile.timeout(50), remote.timeout(50), remote];
+  await Promise.allSettled(hasty.map((selection) => new Promise((resolve) => selection.emit('ask', resolve))));
+  a.emit('event', 'end');
+  await arrived([silent], 'end');
+  assert.ok(unanswered.length >= hasty.length, 'only the volatile event may be dropped');
+  const { acks } = b.sockets.sockets.get(silent.id);
+  await until('only the open request has a callback', () => acks.size === 1);
+  unanswered[0]('late');
+  assert.deepEqual((await patient).sort(), ['at once', 'late']);
 });
 
 test('a new server finds all sockets at once, also at a node where the channel is not open', async (t) => {

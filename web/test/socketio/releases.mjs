@@ -2,7 +2,7 @@
 import { rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { latest, unpack } from '../../../tests/compat/released.mjs';
+import { keptRelease, latest, unpack } from '../../../tests/compat/released.mjs';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import * as current from '../../socketio/index.js';
 
@@ -17,4 +17,9 @@ export async function importAdapter(release) {
   }
 }
 
-export const adapters = { current, released: await importAdapter(latest) };
+/** `released` is 0.4.0, whose faults the differential tests must find. Applications may run it beside newer adapters. */
+export const adapters = {
+  current,
+  last: await importAdapter(latest),
+  released: await importAdapter(keptRelease('0.4.0')),
+};

@@ -178,7 +178,7 @@ export class FakeHttp extends FakeNetwork {
       const messages = this.#replay(channel, start, isPoll ? POLL_STROKES_MAX : Infinity);
       messages.forEach(event);
       const beat = () => {
-        write(':\n\n');
+        write(':\n');
         after(8_000, beat);
       };
       after(this.completeAfterMs, () => event({ type: 'live', channel, complete: true }));

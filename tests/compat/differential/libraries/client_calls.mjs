@@ -33,6 +33,22 @@ export const CLIENT_CALLS = [
     parts: { fields: FIELDS, options: ['{}', '{ cursor }', '{ cursor: null }', '{ cursor: {} }', '{ since: 1 }', '{ live: true }', '{ presence: "1" }'] },
   },
   {
+    // Releases returned the first subscription again, so programs use subscribe() to look it up.
+    source: `{
+      const client = page();
+      const [strokes, again] = [[], (options) => client.subscribe("team:1", options)];
+      const first = again({ ...$options, presence: true });
+      first.on("strokes", (some) => strokes.push(...some));
+      const before = again().cursor;
+      await again().once("live");
+      await until("it is listed", () => again().present.length > 0);
+      const [second, { state, complete, cursor: reached }] = [again(), again()];
+      client.unsubscribe("team:1");
+      return [strokes.map(({ data }) => data), before, state, complete, reached, first.state, second.state];
+    }`,
+    parts: { options: ['{}', '{ cursor }', '{ live: true }'] },
+  },
+  {
     source: `{
       const client = page();
       await client.ready;
@@ -50,6 +66,11 @@ export const CLIENT_CALLS = [
     parts: { fields: FIELDS, data: DATA },
   },
   { source: 'all(page().history("team:1", $after))', parts: { after: ['undefined', 'cursor', '{ removed: true }', '{ removed: "1", cursor }', '{ ...row, removed: true }'] } },
+  {
+    source: '{ const client = page(); return client.page("team:1", { last: $last, before: (await client.page("team:1", { last: 1 })).before }); }',
+    isNew: true,
+    parts: { last: ['1', '"2"'] },
+  },
   {
     source: '{ const client = page(); const hash = await client.upload(name, $blob, $surplus); return [hash, await (await client.download(name, hash, $surplus)).text()]; }',
     parts: { blob: ['new Blob(["abc"])', 'new Blob(["abc"], { type: "image/png" })', 'Buffer.from("abc")'], surplus: SURPLUS },

@@ -55,7 +55,8 @@ async def later(*_: Any) -> None:
 
 def plain(value: Any) -> Any:
     if isinstance(value, inkmesh.History):
-        return {**vars(value), 'visible': value.visible()}
+        released = {name: one for name, one in vars(value).items() if name != 'before' or one is not None}
+        return {**released, 'visible': value.visible()}
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
     return list(value) if isinstance(value, types.GeneratorType) else vars(value)

@@ -16,9 +16,10 @@ import { installPackages, withPrograms } from '../../released.mjs';
 const now = Math.floor(Date.now() / 1000);
 const here = (file) => fileURLToPath(new URL(file, import.meta.url));
 
-/** Without what differs between two clusters. */
+/** Without what differs between two clusters, and the sizes that lists have since 1.0.0. */
 function comparable(outcome) {
-  const text = JSON.stringify(outcome, (name, value) => {
+  const text = JSON.stringify(outcome, function replace(name, value) {
+    if (name === 'size' && 'version' in this) return undefined;
     if (name === 'ts' && value > 1e15) return 'a time';
     if (name === 'op' && value > 1000 && value < Number.MAX_SAFE_INTEGER) return 'random';
     if (name === 'before' && Date.parse(value) >= 1000 * now) return 'the next second';

@@ -9,7 +9,7 @@ export async function call<T>(result: Result<T>): Promise<T> {
   return data;
 }
 
-export async function readPages(read: (cursor?: Cursor) => Result<{ cursor: Cursor; more: boolean; complete: boolean }>, cursor?: Cursor) {
+export async function readPages(read: (cursor?: Cursor) => Result<{ cursor?: Cursor; more: boolean; complete: boolean }>, cursor?: Cursor) {
   for (;;) {
     const page = await call(read(cursor));
     if (page.complete && !page.more) return;

@@ -10,13 +10,19 @@ const OPEN_DRAWINGS = 3;
 const STROKES_PER_DRAWING = 12;
 const DRAWINGS_MAX = 30;
 
+/** Whether an entry of `removes` takes the stroke. The removal of a stroke that only an archive has stays unproven until the restore. */
+function takes([name, ranges], { origin, seq, ts }) {
+  const [, epoch, latest] = /^(\w+)-(\d+)~unproven$/.exec(name) ?? [];
+  const isNamed = name === origin || (origin.endsWith(`~${epoch}`) && ts <= Number(latest));
+  return isNamed && ranges.some(([first, last]) => first <= seq && seq <= last);
+}
+
 /** Whether a drawing, as readDrawing() returns it, reflects the write. */
 function reflects(drawing, { kind, data, target }) {
   if (drawing === 'deleted') return true;
   if (kind === 'deletion') return false;
   if (kind === 'stroke') return drawing.some((stroke) => stroke.data === data);
-  const { origin, seq } = target.ack;
-  return drawing.some(({ removes }) => removes?.[origin]?.some(([first, last]) => first <= seq && seq <= last));
+  return drawing.some(({ removes }) => Object.entries(removes ?? {}).some((entry) => takes(entry, target.ack)));
 }
 
 export const has = (contents, write) => reflects(contents.get(write.channel) ?? [], write);
@@ -55,9 +61,10 @@ export class Ledger {
   /** What is wrong with a drawing that the cluster calls complete, if it must have the writes of these keepers. */
   errorsOf(channel, drawing, ...keepers) {
     if (drawing === 'deleted') return this.doomed.has(channel) ? [] : [`${channel} is deleted, but nobody has deleted it`];
-    const isWrong = (write) => !reflects(drawing, write) || (write.kind === 'removal' && reflects(drawing, write.target));
-    const wrong = this.due(...keepers).filter((write) => write.channel === channel && isWrong(write));
-    return wrong.map((write) => `${describeWrite(write)} is lost`);
+    return this.due(...keepers).filter((write) => write.channel === channel).flatMap((write) => {
+      if (!reflects(drawing, write)) return [`${describeWrite(write)} is lost`];
+      return write.kind === 'removal' && reflects(drawing, write.target) ? [`${describeWrite(write)} has not removed its stroke`] : [];
+    });
   }
 
   async #work() {

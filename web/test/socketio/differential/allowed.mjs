@@ -1,4 +1,4 @@
-// Every way in which several servers may differ from one. docs/apps/socketio.md lists the same limits.
+// Every way in which several servers may differ from one. docs/guarantees/socketio.md lists the same limits.
 import { isDeepStrictEqual } from 'node:util';
 import { BIG_INTS, BUILT_IN, INSTANCES, PLAIN, TO_JSON } from './values.mjs';
 

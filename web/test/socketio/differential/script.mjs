@@ -56,7 +56,7 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   // A number stands for the id of that client.
   const rooms = (share) => [...ROOMS, below(CLIENTS)].filter(() => chance(share));
   const targets = () => ({ nsp: nsp(), to: rooms(0.25), except: rooms(0.08) });
-  const release = () => (isMixed ? pick(['current', 'released']) : adapter);
+  const release = () => (isMixed ? pick(['current', 'last', 'released']) : adapter);
   const client = () => below(CLIENTS);
   const options = (node) => ({
     release: release(),

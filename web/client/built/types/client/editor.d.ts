@@ -35,6 +35,7 @@
  * @extends {Emitter<EditorEvents<T>>}
  *
  * One drawing, and this client's changes to it. Each change is visible here at once, also offline, and can be undone.
+ * The client's other Editors of the channel show the change at once, too, but each undoes only its own.
  *
  * Events:
  *   - `changed`(same): `strokes` changed after the first `same` ones, or `waiting` did.
@@ -54,7 +55,7 @@ export class Editor<T = any> extends Emitter<EditorEvents<T>> {
      * @param {(stroke: object) => unknown} [options.restore] Returns the data with which an erased stroke is drawn again.
      * @param {DrawingCopy} [options.copy] The drawing as it was before. Only what is new is requested.
      */
-    constructor(client: import("./inkmesh_client.js").InkmeshClient, channel: string, { presence, prepare, restore, copy }?: {
+    constructor(client: import("./inkmesh_client.js").InkmeshClient, channel: string, options?: {
         presence?: boolean;
         prepare?: (stroke: object) => void;
         restore?: (stroke: object) => unknown;
@@ -116,6 +117,8 @@ export class Editor<T = any> extends Emitter<EditorEvents<T>> {
      * @param {(data: any) => boolean} isMeant
      */
     forget(isMeant: (data: any) => boolean): void;
+    /** Stops following the drawing. The client stays connected, and still sends this Editor's changes. */
+    close(): void;
     #private;
 }
 /**

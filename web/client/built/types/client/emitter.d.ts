@@ -37,6 +37,8 @@ export class Emitter<Events extends Record<string, any[]> = Record<string, any[]
      * @returns {() => void}
      */
     on<Other extends string>(name: Other extends keyof Events ? never : Other, listener: (...values: any[]) => void): () => void;
+    /** @internal For subclasses: a listener was added. @param {string} _name */
+    _listened(_name: string): void;
     /**
      * @param {string} name
      * @returns {Promise<any>} The first value of the next event with this name.

@@ -21,9 +21,17 @@ export class InkmeshError extends Error {
     /**
      * @param {string} code
      * @param {string} message
+     * @param {{trouble?: string, limit?: number}} [cause]
      */
-    constructor(code: string, message: string);
+    constructor(code: string, message: string, cause?: {
+        trouble?: string;
+        limit?: number;
+    });
     code: string;
+    /** With `unavailable`: the temporary error of the last node that answered, such as `storage_full`. */
+    trouble: string;
+    /** The drawing's size limit in bytes, if that was reached. */
+    limit: number;
 }
 export function isTemporary(code: any): boolean;
 export function isName(name: any, most: any): boolean;

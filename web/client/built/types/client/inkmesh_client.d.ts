@@ -98,9 +98,10 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      * they would be lost if the page ended now. `trouble`: the error code for which a node delayed a
      * publish; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
      * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
+     * `full`: the channels whose additions wait for room. `limit` is the drawing's size limit in bytes. Without it, the node's store is full.
      *
      * @returns {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number,
-     *     unkept: number, trouble?: string, reason?: string, transport: 'websocket' | 'http'}}
+     *     unkept: number, trouble?: string, full: {channel: string, limit?: number}[], reason?: string, transport: 'websocket' | 'http'}}
      */
     get state(): {
         phase: import("./connection.js").Phase;
@@ -110,6 +111,10 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         waiting: number;
         unkept: number;
         trouble?: string;
+        full: {
+            channel: string;
+            limit?: number;
+        }[];
         reason?: string;
         transport: "websocket" | "http";
     };
@@ -118,8 +123,8 @@ export class InkmeshClient extends Emitter<ClientEvents> {
     /** The known nodes. @returns {readonly import('./node_list.js').NodeEntry[]} */
     get nodes(): readonly import("./node_list.js").NodeEntry[];
     /**
-     * Opens a channel. Returns the existing subscription if the channel is open already; then only `presence` counts. Without `cursor`, `since`,
-     * `last` and `live`, all strokes arrive.
+     * Opens a channel. Each call returns a new subscription with its own start, which its close() ends. Without `cursor`, `since`, `last` and
+     * `live`, all strokes arrive.
      *
      * @param {string} channel
      * @param {object} [options]
@@ -127,7 +132,7 @@ export class InkmeshClient extends Emitter<ClientEvents> {
      * @param {number} [options.since] Only strokes from this timestamp on, in microseconds since 1970.
      * @param {number} [options.last] Start at the newest strokes: this many, from 0 to 10,000. More may arrive, and a node of 0.4.0 sends all.
      * @param {boolean} [options.live] Only new strokes.
-     * @param {boolean} [options.presence] Emit `presence` events.
+     * @param {boolean} [options.presence] Emit `presence` events, in all subscriptions of the channel.
      * @returns {Subscription}
      * @throws {InkmeshError} `bad_channel`
      */
@@ -138,7 +143,11 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         live?: boolean;
         presence?: boolean;
     }): Subscription;
-    /** @param {string} channel */
+    /**
+     * Closes all subscriptions of a channel, also those of Editors. To close only one, call its close().
+     *
+     * @param {string} channel
+     */
     unsubscribe(channel: string): void;
     /**
      * Publishes a stroke, now or as soon as a node can be reached. `acked` resolves with the node's acknowledgement. It
@@ -249,6 +258,24 @@ export class InkmeshClient extends Emitter<ClientEvents> {
         cursor?: Record<string, number>;
         last?: number;
     }): AsyncGenerator<import("./drawing.js").Stroke[], any>;
+    /**
+     * Reads a channel backwards, as a chat does: its newest strokes, or with `before` those before an earlier result.
+     *
+     * @param {string} channel
+     * @param {{last: number, before?: string | null}} options `last`: the number of strokes, from 0 to 10,000.
+     * @returns {Promise<{strokes: import('./drawing.js').DrawnStroke[], before: string | null, complete: boolean,
+     *     cursor?: Record<string, number>}>} The visible strokes in painting order. `before` is null if there are no earlier ones.
+     *     Only the newest page has a `cursor`, for subscribe().
+     */
+    page(channel: string, { last, before }: {
+        last: number;
+        before?: string | null;
+    }): Promise<{
+        strokes: import("./drawing.js").DrawnStroke[];
+        before: string | null;
+        complete: boolean;
+        cursor?: Record<string, number>;
+    }>;
     /** @internal Another part of `state` than the phase changed. */
     _changed(): void;
     /** @internal Large messages or files are on their way. */

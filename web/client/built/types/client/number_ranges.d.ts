@@ -27,13 +27,15 @@ export class NumberRanges {
     constructor(removes?: Removes);
     /** @type {Removes} Sorted, and neither overlapping nor adjacent. */
     all: Removes;
-    /** @param {{origin: string, seq: number}} stroke */
-    has({ origin, seq }: {
+    /** @param {{origin: string, seq: number, ts?: number}} stroke */
+    has({ origin, seq, ts }: {
         origin: string;
         seq: number;
+        ts?: number;
     }): boolean;
     /** @param {Removes} removes Ranges in any order. */
     add(removes: Removes): void;
+    #private;
 }
 /**
  * Numbers of strokes, for each origin, as ranges with both ends included. The protocol's field `removes` has this form.

@@ -22,7 +22,7 @@
  * @template [T=any] The type of the strokes' `data`.
  * @param {string} channel
  * @param {OpenOptions} [options]
- * @returns {Promise<Editor<T>>} Its `client` is the InkmeshClient, for further channels and for close().
+ * @returns {Promise<Editor<T>>} Its `client` is a new InkmeshClient, for further channels. Close that to end the connection.
  */
 export function open<T = any>(channel: string, { user, layer, ...options }?: OpenOptions): Promise<Editor<T>>;
 /**

@@ -26,6 +26,11 @@ export class Outbox {
     get unkept(): number;
     /** The publishes without an acknowledgement, in the order in which they are sent. @returns {Entry[]} */
     get waiting(): Entry[];
+    /** The channels whose additions wait for room. @returns {{channel: string, limit?: number}[]} */
+    get full(): {
+        channel: string;
+        limit?: number;
+    }[];
     /** Loads the publishes that an earlier page with this client name left. */
     load(): Promise<void>;
     /**

@@ -15,12 +15,12 @@ export class Reading {
     /** All that was on the board when it was opened is here. */
     isOpen: boolean;
     /** For restore(), because nodes do not send the strokes again that are in the browser's copy of the board. */
-    get kept(): {
+    kept(channel: any): {
         hasRead: boolean;
         sealed: any[];
         plain: any[];
     };
-    restore({ hasRead, sealed, plain }: {
+    restore(channel: any, { hasRead, sealed, plain }: {
         hasRead: any;
         sealed: any;
         plain: any;
@@ -32,13 +32,14 @@ export class Reading {
     /**
      * A stroke cannot be read.
      *
+     * @param {string} channel
      * @param {string} origin
      * @param {number} seq
      * @param {boolean} isSealed
      */
-    failed(origin: string, seq: number, isSealed: boolean): void;
-    /** @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
-    removed(removes: Record<string, [number, number][]>): void;
+    failed(channel: string, origin: string, seq: number, isSealed: boolean): void;
+    /** @param {string} channel @param {Record<string, [number, number][]>} removes Numbers of strokes, by origin. */
+    removed(channel: string, removes: Record<string, [number, number][]>): void;
     /** The copy in this browser has another key. That counts until a node has sent the board. */
     copyFailed(): void;
     /**

@@ -55,6 +55,6 @@ export class Strokes {
      */
     readAll(strokes: any[]): Promise<any[]>;
     /** The same for the strokes of an open channel. It counts those that cannot be read. */
-    receive(strokes: any): Promise<any[]>;
+    receive(channel: any, strokes: any): Promise<any[]>;
     #private;
 }

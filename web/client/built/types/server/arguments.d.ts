@@ -19,6 +19,7 @@ export function TABLE(value: any, name: string): any;
  */
 export function optionsOf(rules: Rules, given: any): Record<string, any>;
 export const YEAR_10000_MS: number;
+export function isBytes(value: unknown): value is Uint8Array;
 export function isOn(value: unknown): boolean;
 /** @type {Kind} The node checks it, or nothing needs to. */
 export const ANY: Kind;

@@ -67,13 +67,15 @@ export class Client {
      * All strokes of a drawing, or those after a cursor.
      *
      * @param {string} channel
-     * @param {{cursor?: Record<string, number>, last?: number, partial?: boolean}} [options] `last`: only this number of the newest
-     *   visible strokes, in painting order. A cursor overrides it. `partial`: an incomplete read is no error.
+     * @param {{cursor?: Record<string, number>, last?: number, before?: string | null, partial?: boolean}} [options] `last`: only this
+     *   number of the newest visible strokes, in painting order. A cursor overrides it. `before`, with `last`: scrolls back from the
+     *   `before` of an earlier result. The result's `cursor` and `version` are empty. `partial`: an incomplete read is no error.
      * @returns {Promise<import('./reads.js').History>}
      */
     history(channel: string, options?: {
         cursor?: Record<string, number>;
         last?: number;
+        before?: string | null;
         partial?: boolean;
     }): Promise<import("./reads.js").History>;
     /**

@@ -4,7 +4,7 @@
  * @param {HistoryOptions} options
  * @returns {Promise<History>}
  */
-export function readHistory(nodes: Nodes, channel: string, { last, ...options }: HistoryOptions): Promise<History>;
+export function readHistory(nodes: Nodes, channel: string, { last, before, ...options }: HistoryOptions): Promise<History>;
 /**
  * @param {Nodes} nodes
  * @param {string} path
@@ -39,6 +39,7 @@ export type Stroke = {
 export type HistoryOptions = {
     cursor?: Record<string, number>;
     last?: number;
+    before?: string;
     partial?: boolean;
     retryMs: number;
 };
@@ -54,6 +55,10 @@ export type History = {
     cursor: Record<string, number>;
     version: string;
     complete: boolean;
+    /**
+     * With `last`: pass it as `before` to read the earlier strokes. Null: there are none.
+     */
+    before?: string | null;
 };
 export type Document = {
     /**

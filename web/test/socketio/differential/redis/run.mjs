@@ -10,7 +10,7 @@ const select = ({ io, clients }, { to }) =>
   to === 'all' ? io : io.to(to === 'own' ? (clients[0]?.id ?? 'nobody') : to);
 
 /** Each returns the names of the clients or servers that it has found. */
-const CALLS = {
+export const CALLS = {
   fetchSockets: async (server, step) =>
     (await select(server, step).fetchSockets()).map(({ handshake }) => handshake.auth.name),
   emitWithAck: (server, step) => select(server, step).timeout(step.timeoutMs).emitWithAck('ask', step.answerMs),

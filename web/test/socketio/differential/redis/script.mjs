@@ -16,7 +16,7 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const shared = randomOf(`outage ${group}`);
   const { below, chance, pick, weighted } = randomOf(`redis ${seed}`);
   const options = () => ({
-    release: adapter === 'mixed' ? pick(['current', 'released']) : adapter,
+    release: adapter === 'mixed' ? pick(['current', 'last', 'released']) : adapter,
     requestsTimeout: pick([300, 2_000, USUAL_MS, USUAL_MS]),
     clients: Array.from({ length: 1 + below(2) }, () => ROOMS.filter(() => chance(0.6))),
   });

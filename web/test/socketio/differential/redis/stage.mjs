@@ -17,6 +17,14 @@ const OUTAGES = {
 /** `better`: succeeded only on inkmesh. `partial`: left out a living server, and reported it. `late`, `unknown`: see Run. */
 export const newTally = () => ({ calls: 0, better: 0, partial: 0, late: 0, unknown: 0 });
 
+/** `ready()` resolves when it listens at `port`. */
+export async function startRedis() {
+  const port = await freePort();
+  const child = new Child('redis-server', ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '']);
+  const ready = () => until('Redis listens', () => child.stdout.includes('Ready to accept connections'));
+  return { port, ready, stop: () => child.stop() };
+}
+
 /**
  * Returns the failure of each script, or undefined. `failed` is told at once. With `isStrict`, a call with the usual time limit must
  * find all that it finds with Redis, which a machine that stalls for seconds cannot promise.
@@ -24,14 +32,13 @@ export const newTally = () => ({ calls: 0, better: 0, partial: 0, late: 0, unkno
 export async function play(scripts, { failed, isStrict, tally = newTally() } = {}) {
   const [{ fault }] = scripts;
   const { begin, end, relayed, servers } = OUTAGES[fault.kind];
-  const redisPort = await freePort();
   const cluster = await Cluster.start({ relayed });
-  const redis = new Child('redis-server', ['--bind', '127.0.0.1', '--port', `${redisPort}`, '--save', '']);
-  const runs = scripts.map((script) => new Run(script, { cluster, redisPort, failed, isStrict, tally }));
+  const redis = await startRedis();
+  const runs = scripts.map((script) => new Run(script, { cluster, redisPort: redis.port, failed, isStrict, tally }));
   const phase = (name, which = runs.filter(({ failure }) => !failure)) =>
     Promise.all(which.map((run) => run[name]().catch((error) => run.fail(error))));
   try {
-    await until('Redis listens', () => redis.stdout.includes('Ready to accept connections'));
+    await redis.ready();
     await phase('before');
     await phase('onset');
     const node = cluster.nodes[fault.machine];

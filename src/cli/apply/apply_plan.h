@@ -1,0 +1,73 @@
+// The decisions of `inkmesh apply`: what to do on which machine, and when the nodes have taken a change. Nothing here touches a machine.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cli/admin/status_answers.h"
+#include "inkmesh/config.h"
+
+namespace inkmesh::cli::setup {
+
+/// What deploy/init/survey has found on a machine.
+struct MachineFacts {
+  /// Ignores lines that it does not know.
+  static MachineFacts parse(const std::string& output);
+
+  /// The machine lacks the address at which the others reach it.
+  bool is_behind_nat(const std::string& host) const {
+    return !addresses.empty() && addresses.count(host) == 0;
+  }
+  /// Its other addresses from which it connects to those machines.
+  std::set<std::string> other_sources(const std::string& host, const std::set<std::string>& targets) const;
+
+  std::string id = {};                              ///< /etc/machine-id
+  std::set<std::string> addresses = {};             ///< empty: unknown
+  std::map<std::string, std::string> sources = {};  ///< for the address of each other machine
+  std::set<NodeId> keys = {};                       ///< the nodes that are installed there
+  std::optional<ClusterConfig> cluster = {};        ///< nothing: it has no usable cluster file
+  bool runs_backups = false;
+};
+
+/// By address. A machine that does not answer is missing.
+using FactsByHost = std::map<std::string, MachineFacts>;
+
+struct NodeAt {
+  NodeId node;
+  std::string host;
+};
+
+/// What the folder asks for.
+struct WantedState {
+  std::vector<NodeAt> listed;
+  std::vector<NodeAt> removed;
+  std::vector<NodeAt> former;  ///< earlier machines of nodes
+  std::set<NodeId> joining;    ///< were added after the first set-up
+  std::vector<std::string> balancers;
+};
+
+struct ApplyPlan {
+  bool is_first_set_up = false;  ///< no machine has any of the nodes
+  std::vector<NodeAt> stops;     ///< former machines, first of all
+  std::vector<NodeAt> installs;  ///< in their order
+  std::vector<std::string> balancers;
+  std::vector<NodeAt> retires;        ///< once the change is in force
+  std::vector<NodeAt> dead;           ///< would be retired, but do not answer
+  std::vector<std::string> left_out;  ///< members and balancers that do not answer
+  bool awaits_nodes = true;           ///< false: a member is left out, so no change of the node list can end
+};
+
+/// Throws UsageError for a change that the cluster cannot make in one step, and std::runtime_error if a new machine does not answer.
+ApplyPlan plan_changes(const WantedState& wanted, const FactsByHost& facts);
+
+/// The node uses the node list `listed`, accepts clients, and is in step with all its peers. Problems that no change of the folder causes,
+/// such as a disk that fills, do not count.
+bool is_in_step(const NodeStatus& status, const std::set<NodeId>& listed);
+
+/// It hands off or fetches strokes, which can take hours.
+bool is_moving_strokes(const NodeStatus& status);
+
+}  // namespace inkmesh::cli::setup

@@ -1,0 +1,50 @@
+// Runs scripts as root on the machines of a cluster, with the system's ssh. Each machine gets one login, which all scripts share.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/common/private_file.h"
+#include "cli/common/subprocess.h"
+
+namespace inkmesh::cli::setup {
+
+/// The exit code of ssh's own failures.
+constexpr int kSshFailed = 255;
+
+class Machines {
+ public:
+  /// `user`: empty for the one that ssh chooses.
+  explicit Machines(std::string user) : user_(std::move(user)) {}
+  /// Logs out.
+  ~Machines();
+  Machines(const Machines&) = delete;
+  Machines& operator=(const Machines&) = delete;
+
+  /// May ask for passwords at the terminal. Returns why the machine does not answer, or nothing if run() can be used. Throws
+  /// std::runtime_error if it answers, but does not let this user become root.
+  std::optional<std::string> log_in(const std::string& host);
+
+  /// `script` is for sh, and nothing of it runs unless all of it arrives. It travels on standard input, so it may contain secrets.
+  Outcome run(const std::string& host, const std::string& script, bool shares_output = false) const;
+
+ private:
+  enum class Root { by_login, by_sudo, by_password };
+  struct Login {
+    Root root = Root::by_login;
+    std::string password = {};  ///< for sudo
+  };
+
+  /// The words that run a command on that machine, to which its own are appended.
+  std::vector<std::string> words_for(const std::string& host) const;
+  void ask_password(const std::string& host);
+
+  const std::string user_;
+  const TemporaryFolder sockets_{"/tmp"};
+  std::map<std::string, Login> logins_;  ///< by host
+  std::string last_password_;
+};
+
+}  // namespace inkmesh::cli::setup

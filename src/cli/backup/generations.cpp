@@ -1,0 +1,352 @@
+#include "cli/backup/generations.h"
+
+#include <mntent.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "access/encoding.h"
+#include "access/openssl.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "base/timer_scale.h"
+#include "cli/common/json_slice.h"
+#include "cli/common/private_file.h"
+#include "config/config_values.h"
+
+namespace inkmesh::cli {
+namespace {
+
+using node::NightlyResult;
+
+constexpr const char* kGenerationTag = "inkmesh";
+constexpr std::size_t kRepositoryIdDigits = 64;
+
+/// `table`: in the format of /etc/fstab. An automount point is mounted only once its file system is.
+std::vector<std::string> mount_points_in(const char* table) {
+  std::vector<std::string> points;
+  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "re"), ::endmntent);
+  while (const mntent* const entry = file ? ::getmntent(file.get()) : nullptr) {
+    if (std::string_view(entry->mnt_type) != "autofs") points.emplace_back(entry->mnt_dir);
+  }
+  return points;
+}
+
+std::vector<std::string> expected_mount_points() {
+  std::vector<std::string> points = mount_points_in("/etc/fstab");
+  std::error_code has_no_units;
+  for (const auto& unit : std::filesystem::directory_iterator("/etc/systemd/system", has_no_units)) {
+    if (unit.path().extension() != ".mount") continue;
+    std::ifstream file(unit.path());
+    for (std::string line; std::getline(file, line);) {
+      if (starts_with(line, "Where=")) points.emplace_back(trim(line.substr(line.find('=') + 1)));
+    }
+  }
+  return points;
+}
+
+/// restic has exit codes for these two from 0.17 on.
+bool is_wrong_password(const Outcome& outcome) {
+  return outcome.code == 12 || outcome.errors.find("wrong password") != std::string::npos ||
+         outcome.errors.find("Resolving password failed") != std::string::npos;
+}
+bool is_missing_repository(const Outcome& outcome) {
+  return outcome.code == 10 || outcome.errors.find("Is there a repository at") != std::string::npos;
+}
+
+std::string repository_id_in(const Outcome& config) {
+  const auto members = config.code == 0 ? slice_object(config.output) : std::nullopt;
+  return members ? members->text("id") : "";
+}
+
+std::string variable_in(const Environment& variables, const char* name) {
+  const auto found = variables.find(name);
+  return found == variables.end() ? "" : found->second;
+}
+
+std::string text_or_nothing(const std::string& path) {
+  return std::filesystem::exists(path) ? access::read_file(path) : "";
+}
+
+}  // namespace
+
+void require_mounted(const std::string& path) {
+  std::error_code is_unreachable;
+  std::string point;
+  // The run after a boot may come before a share.
+  const auto deadline = std::chrono::steady_clock::now() + scaled(std::chrono::minutes(1));
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    // This also triggers an automount.
+    const std::string real = std::filesystem::weakly_canonical(path + "/.", is_unreachable);
+    point = missing_mount(is_unreachable ? path : real, expected_mount_points(), mount_points_in("/proc/self/mounts"));
+    if (point.empty() || std::chrono::steady_clock::now() >= deadline) break;
+  }
+  if (point.empty()) return;
+  throw NightlyFailure(
+      NightlyResult::not_mounted,
+      point + " is not mounted, so " + path + " would be on the wrong disk. Mount it" +
+          (std::filesystem::exists(path + "/config", is_unreachable)
+               ? ". First move that folder aside, and keep it: it is a repository with generations that an earlier "
+                 "release has saved on the local disk"
+               : ""));
+}
+
+// ---- restic ---------------------------------------------------------------------------------------------------------
+
+Outcome Generations::try_restic(std::vector<std::string> words, const Environment& variables) const {
+  words.insert(words.begin(), "restic");
+  Outcome outcome = run_subprocess({words, {}, variables, false, settings_.time_limit});
+  if (outcome.code == Outcome::kMissing)
+    throw NightlyFailure(NightlyResult::not_saved,
+                         "no generation is kept, because restic is missing: apt install restic");
+  if (outcome.is_late) outcome.errors = "it has not ended within TIME_LIMIT";
+  return outcome;
+}
+
+std::string Generations::restic(NightlyResult result, const std::vector<std::string>& words) const {
+  Outcome outcome = try_restic(words, settings_.restic);
+  if (outcome.code == 0) return std::move(outcome.output);
+  if (is_wrong_password(outcome)) refuse_password();
+  throw NightlyFailure(result, "restic " + words.front() + " has failed: " + outcome.errors);
+}
+
+/// It may contain a password, so no message has it.
+std::string Generations::repository() const {
+  std::string named = variable_in(settings_.restic, "RESTIC_REPOSITORY");
+  if (!named.empty()) return named;
+  std::string text = text_or_nothing(variable_in(settings_.restic, "RESTIC_REPOSITORY_FILE"));
+  return std::string(trim(text.erase(text.find_last_not_of("\r\n") + 1)));
+}
+
+std::vector<Generations::Generation> Generations::list(NightlyResult result) const {
+  const std::string json = restic(result, {"snapshots", "--no-lock", "--no-cache", "--json", "--tag", kGenerationTag});
+  std::vector<Generation> all;
+  for (const std::string_view element : slice_array(json).value_or(std::vector<std::string_view>{})) {
+    const JsonObject snapshot = slice_object(element).value_or(JsonObject({}));
+    const auto saved_s = config::parse_time(snapshot.text("time"));
+    const std::vector<std::string> paths = snapshot.texts("paths");
+    if (!saved_s || paths.empty()) throw NightlyFailure(result, "restic lists a snapshot without a time or a path");
+    all.push_back({snapshot.text("id"), *saved_s, paths.front()});
+  }
+  return all;
+}
+
+// ---- the password ---------------------------------------------------------------------------------------------------
+
+bool Generations::lacks_password() const {
+  const std::string file = variable_in(settings_.restic, "RESTIC_PASSWORD_FILE");
+  return !file.empty() && text_or_nothing(file).empty();
+}
+
+Environment Generations::with_default_password() const {
+  Environment variables = settings_.restic;
+  variables.erase("RESTIC_PASSWORD_COMMAND");
+  variables["RESTIC_PASSWORD_FILE"] = settings_.default_password_file();
+  return variables;
+}
+
+/// Release 0.5.0 used its own password in place of RESTIC_PASSWORD. False: that is not why the operator's password is wrong.
+bool Generations::add_password() const {
+  const std::string password = variable_in(settings_.restic, "RESTIC_PASSWORD");
+  if (password.empty() || text_or_nothing(settings_.default_password_file()).empty()) return false;
+  const Outcome outcome = run_subprocess({{"restic", "key", "add", "--new-password-file", "/dev/stdin"},
+                                          password,
+                                          with_default_password(),
+                                          false,
+                                          settings_.time_limit});
+  if (outcome.code != 0) return false;
+  console_.warn("RESTIC_PASSWORD DID NOT OPEN YOUR GENERATIONS: only " + settings_.default_password_file() +
+                " did, because release 0.5.0 ignored that setting. Now both passwords open all of them. Copies of "
+                "the repository that you have made earlier still need that file");
+  return true;
+}
+
+void Generations::refuse_password() const {
+  const std::string file = variable_in(settings_.restic, "RESTIC_PASSWORD_FILE");
+  if (!file.empty()) {
+    throw NightlyFailure(NightlyResult::wrong_password,
+                         "the repository has another password: copy the password that you kept to " + file);
+  }
+  throw NightlyFailure(
+      NightlyResult::wrong_password,
+      std::string("the password or its command in ") + kBackupSettingsFile +
+          " does not open the repository. If release 0.5.0 has created it, only restic.password on the " +
+          "backup's machine opens it, until a nightly run of this release has added RESTIC_PASSWORD. To "
+          "change the password, run restic key add first");
+}
+
+// ---- which repository -----------------------------------------------------------------------------------------------
+
+/// It has a line for each repository that was used: a digest of its address, and its id.
+std::string Generations::record_path() const {
+  return settings_.folder + "/repositories";
+}
+
+std::string Generations::recorded_id() const {
+  const std::string record = text_or_nothing(record_path());
+  const std::string key = access::sha256(repository()) + ' ';
+  const std::size_t at = record.find(key);
+  return at == std::string::npos ? "" : record.substr(at + key.size(), kRepositoryIdDigits);
+}
+
+/// The other repositories that an earlier release has used, apart from the default one. restic's cache has a folder for each.
+std::vector<std::string> Generations::unrecorded_ids() const {
+  // A cache that the operator has named may serve other backups, too.
+  const std::string cache = settings_.folder + "/cache";
+  const std::string record = text_or_nothing(record_path());
+  std::vector<std::string> ids;
+  std::error_code has_no_cache;
+  for (const auto& entry : std::filesystem::directory_iterator(cache, has_no_cache)) {
+    const std::string id = entry.path().filename();
+    if (id.size() == kRepositoryIdDigits && id != id_ && record.find(id) == std::string::npos) ids.push_back(id);
+  }
+  if (ids.empty()) return ids;
+  Environment of_default = with_default_password();
+  of_default.erase("RESTIC_REPOSITORY_FILE");
+  of_default["RESTIC_REPOSITORY"] = settings_.default_repository();
+  const std::string default_id = repository_id_in(try_restic({"cat", "config", "--no-lock"}, of_default));
+  ids.erase(std::remove(ids.begin(), ids.end(), default_id), ids.end());
+  return ids;
+}
+
+void Generations::create() const {
+  if (lacks_password()) {
+    const std::string file = variable_in(settings_.restic, "RESTIC_PASSWORD_FILE");
+    write_private_file(file, random_secret());
+    console_.warn("keep a copy of the new password in " + file + " elsewhere: no generation can be read without it");
+  }
+  restic(NightlyResult::no_repository, {"init"});
+}
+
+void Generations::open() {
+  const std::string folder = folder_of_repository(repository());
+  if (!folder.empty()) require_mounted(folder);
+  const auto read_config = [this] {
+    Environment variables = settings_.restic;
+    // Without any password, restic would not even look for the repository.
+    if (lacks_password()) {
+      variables.erase("RESTIC_PASSWORD_FILE");
+      variables["RESTIC_PASSWORD"] = random_secret();
+    }
+    return try_restic({"cat", "config", "--no-lock"}, variables);
+  };
+  Outcome config = read_config();
+  if (is_wrong_password(config)) {
+    // Only once, or a mistyped password would become a key.
+    if (!recorded_id().empty() || !add_password()) refuse_password();
+    has_added_password_ = true;
+    config = read_config();
+  }
+  // No share can hide the default repository without leaving its mount point.
+  const bool is_deleted = folder == settings_.default_repository() && !std::filesystem::exists(folder);
+  const std::string known = is_deleted ? "" : recorded_id();
+  const std::string start_again =
+      "If you want a new repository there, run restic init" + (known.empty() ? "" : ", and delete " + record_path());
+  if (is_missing_repository(config)) {
+    if (!known.empty() || (!is_deleted && !unrecorded_ids().empty())) {
+      throw NightlyFailure(NightlyResult::no_repository, config.errors +
+                                                             "\nThe repository with the earlier generations " +
+                                                             "is missing. Mount or repair its disk. " + start_again);
+    }
+    create();
+    config = read_config();
+  }
+  const std::string id = repository_id_in(config);
+  if (id.empty())
+    throw NightlyFailure(NightlyResult::no_repository, "restic cannot open the repository: " + config.errors);
+  if (!known.empty() && id != known) {
+    throw NightlyFailure(NightlyResult::other_repository,
+                         "this is not the repository that has the earlier generations. Mount the right disk. If you "
+                         "have replaced the repository on purpose, delete " +
+                             record_path());
+  }
+  id_ = id;
+  // Otherwise this may be the stray one, which must not lock out the right one.
+  if (known.empty() && (!are_local() || folder == settings_.default_repository() || unrecorded_ids().empty()))
+    write_private_file(record_path(), access::sha256(repository()) + ' ' + id + '\n' + text_or_nothing(record_path()));
+  // This removes only the locks of processes that have died.
+  restic(NightlyResult::not_saved, {"unlock", "--quiet"});
+}
+
+void Generations::require_no_stray() const {
+  const std::string folder = folder_of_repository(repository());
+  if (folder.empty() || folder == settings_.default_repository()) return;
+  const std::vector<std::string> ids = unrecorded_ids();
+  if (ids.empty()) return;
+  const std::string cause =
+      are_local()
+          ? folder + " is on the local disk. If it should be on a share, mount that, and repeat the run"
+          : "If " + folder + " is on a share, then release 0.5.0 has created a repository on the local disk while " +
+                "the share was not mounted: look below the mount point";
+  throw NightlyFailure(
+      NightlyResult::other_repository,
+      "earlier generations are in another repository, where they never expire. " + cause +
+          ". If today's repository is the right one, keep the other as long as you need it, and delete " +
+          settings_.folder + "/cache/" + ids.front());
+}
+
+NightlyResult Generations::success() const {
+  if (has_added_password_) return NightlyResult::saved_with_added_password;
+  return are_local() ? NightlyResult::saved_locally : NightlyResult::saved;
+}
+
+bool Generations::are_local() const {
+  struct stat of_repository {};
+  const auto is_on_disk_of = [&of_repository](const std::string& path) {
+    struct stat other {};
+    return ::stat(path.c_str(), &other) == 0 && other.st_dev == of_repository.st_dev;
+  };
+  return ::stat(folder_of_repository(repository()).c_str(), &of_repository) == 0 &&
+         (is_on_disk_of(settings_.folder) || is_on_disk_of("/"));
+}
+
+// ---- generations ----------------------------------------------------------------------------------------------------
+
+void Generations::save() const {
+  // restic would save a link, and not what it leads to.
+  const std::filesystem::path latest = settings_.latest();
+  if (is_symlink(latest / "data.mdb"))
+    throw NightlyFailure(NightlyResult::not_saved,
+                         (latest / "data.mdb").string() + " is a link. Put the file itself there");
+  restic(NightlyResult::not_saved,
+         {"backup", "--quiet", "--tag", kGenerationTag, is_symlink(latest) ? canonical(latest) : latest});
+}
+
+void Generations::expire() const {
+  std::vector<std::int64_t> saved_s;
+  for (const Generation& generation : list(NightlyResult::not_expired))
+    saved_s.push_back(generation.saved_s);
+  if (const std::size_t kept = generations_to_keep(saved_s, wall_s(), settings_.keep_days); kept < saved_s.size()) {
+    restic(NightlyResult::not_expired,
+           {"forget", "--quiet", "--tag", kGenerationTag, "--group-by", "", "--keep-last", std::to_string(kept)});
+  }
+  // By default, restic leaves up to 5 % of unused data. An interrupted run may have left some, even if nothing expires today.
+  restic(NightlyResult::not_expired, {"prune", "--quiet", "--max-unused", "0"});
+}
+
+std::string Generations::unpack_newest(const std::string& target) const {
+  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) require_mounted(folder);
+  if (lacks_password()) refuse_password();
+  const std::vector<Generation> all = list(NightlyResult::no_repository);
+  if (all.empty()) throw NightlyFailure(NightlyResult::not_saved, "the repository has no generation");
+  const auto is_older = [](const Generation& a, const Generation& b) { return a.saved_s < b.saved_s; };
+  const Generation& newest = *std::max_element(all.rbegin(), all.rend(), is_older);
+  console_.say("unpacking the generation of " + config::format_time(newest.saved_s));
+  // The cache could hide that the repository is damaged.
+  restic(NightlyResult::no_repository,
+         {"restore", "--no-lock", "--no-cache", "--quiet", newest.id, "--target", target});
+  const std::filesystem::path unpacked = target + newest.path;
+  if (is_symlink(unpacked) || is_symlink(unpacked / "data.mdb"))
+    throw NightlyFailure(NightlyResult::not_saved,
+                         "it has only a link to the backup. Run systemctl start inkmesh-backup");
+  return unpacked;
+}
+
+}  // namespace inkmesh::cli

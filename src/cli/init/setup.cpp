@@ -1,0 +1,312 @@
+#include "cli/init/setup.h"
+
+#include <algorithm>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <set>
+#include <stdexcept>
+#include <utility>
+
+#include "access/token_keys.h"
+#include "base/cluster_config.h"
+#include "base/ip_network.h"
+#include "base/text.h"
+#include "cli/common/own_cluster.h"
+#include "cli/common/private_file.h"
+#include "cli/common/text_input.h"
+#include "cli/common/usage_error.h"
+#include "cli/init/balancer_text.h"
+#include "cli/init/cluster_text.h"
+#include "cli/init/setup_addresses.h"
+#include "cli/init/shipped_files.h"
+#include "cli/init/text_lines.h"
+#include "config/config_values.h"
+#include "config/config_yaml.h"
+
+namespace inkmesh::cli::setup {
+namespace {
+
+constexpr std::string_view kInstalledFolder = "/etc/inkmesh/";
+
+std::vector<Server> servers_of(const ClusterConfig& cluster) {
+  std::vector<Server> servers;
+  for (const NodeSettings& node : cluster.nodes) {
+    const std::string host = machine_address(node.mesh.advertise.host);
+    const Address& client = node.client.listen;
+    Server server{node.id,
+                  host,
+                  {parse_network(client.host) && !config::is_wildcard(client) ? client.host : host, client.port},
+                  {client.port, node.gossip.listen.port, node.mesh.listen.port}};
+    if (node.admin) server.ports.insert(node.admin->port);
+    servers.push_back(server);
+  }
+  return servers;
+}
+
+bool is_trusted_proxy(const ClusterConfig& cluster, const std::string& host) {
+  const std::optional<IpNetwork> address = parse_network(host);
+  return std::any_of(cluster.trusted_proxies.begin(), cluster.trusted_proxies.end(), [&](const std::string& text) {
+    const std::optional<IpNetwork> network = parse_network(text);
+    return network && address && network->contains(address->first);
+  });
+}
+
+/// A line for each node but `except`, if other servers can reach its admin address.
+std::string admin_urls(const ClusterConfig& cluster, const NodeId& except) {
+  std::string lines;
+  for (const NodeSettings& node : cluster.nodes) {
+    const std::optional<Address> admin = config::direct_admin_address(node);
+    if (node.id != except && admin && admin->host == node.mesh.advertise.host)
+      lines += "http://" + format_address(*admin) + "\n";
+  }
+  return lines;
+}
+
+/// deploy/init/install-node, for a node that `servers` may lack.
+std::string node_installer(const NodeId& node, const ClusterConfig& cluster, const std::vector<Server>& servers) {
+  const NodeSettings* const listed = find_node(cluster.nodes, node);
+  const char* const role = listed == nullptr                          ? "removed"
+                           : config::is_wildcard(listed->mesh.listen) ? "anywhere"
+                                                                      : "at_address";
+  std::string ports;
+  for (const Server& server : servers) {
+    for (const std::uint16_t port : server.node == node ? server.ports : std::set<std::uint16_t>())
+      ports += (ports.empty() ? "" : ",") + std::to_string(port);
+  }
+  return replace_all(replace_all(replace_all(kNodeInstaller, "@NODE@", node), "@ROLE@", role), "@PORTS@", ports);
+}
+
+}  // namespace
+
+std::vector<std::string> shared_files_of(const ClusterConfig& cluster) {
+  std::set<std::string> paths;
+  for (const TokenKeySettings& key : cluster.auth ? cluster.auth->keys : std::vector<TokenKeySettings>())
+    paths.insert(key.file);
+  for (const WebhookSettings& hook : cluster.webhooks)
+    paths.insert({hook.secret_file, hook.ca_file});
+  std::vector<std::string> names;
+  for (const std::string& path : paths) {
+    const std::string name = starts_with(path, kInstalledFolder) ? path.substr(kInstalledFolder.size()) : "";
+    // Scripts use the name as a word, and the folder's own files have no dot.
+    if (valid_client(name) && name.find('.', 1) != std::string::npos) names.push_back(name);
+  }
+  return names;
+}
+
+Setup::Setup(std::string name, const std::filesystem::path& root, const std::vector<std::string>& balancers)
+    : name_(std::move(name)), folder_(root), is_new_(!folder_.has(kClusterFile)) {
+  if (!is_new_) read_cluster(balancers);
+  std::vector<std::string> mended;
+  balancer_file(mended);  // refuses an unusable one before anything is written
+  if (!is_new_) return;
+  text_ = empty_cluster_file(balancers);
+  if (!folder_.has(kSecretFile)) folder_.write(kSecretFile, random_secret());
+}
+
+void Setup::read_cluster(const std::vector<std::string>& balancers) {
+  const std::string path = folder_.path(kClusterFile);
+  cluster_ = config::load_cluster(path);
+  text_ = text_of_file(folder_.read(kClusterFile), path);
+  servers_ = servers_of(cluster_);
+  if (cluster_.tls)
+    throw UsageError(path + " has tls, but this command sets up a balancer that terminates TLS. Remove that key");
+  if (find_node(cluster_.nodes, kBalancerFolder) != nullptr)
+    throw UsageError(path + " has a node named balancer, but that is the name of the load balancer's folder");
+  const auto unknown = std::find_if_not(balancers.begin(), balancers.end(),
+                                        [this](const std::string& host) { return is_trusted_proxy(cluster_, host); });
+  if (unknown != balancers.end()) {
+    throw UsageError(*unknown + " is not a balancer of this cluster. Add it to trusted_proxies in " + path +
+                     ", and repeat the command");
+  }
+}
+
+void Setup::take_text(std::string text) {
+  cluster_ = config::parse_cluster(text, kClusterFile);
+  text_ = std::move(text);
+  servers_ = servers_of(cluster_);
+}
+
+std::vector<std::string> Setup::balancers() const {
+  return installed_balancers(cluster_, text_);
+}
+
+// ---- edits ----------------------------------------------------------------------------------------------------------
+
+/// The id that the address already has in this folder, or the number after the highest one.
+NodeId Setup::id_for(const std::string& host) const {
+  std::map<NodeId, std::string> taken = folder_.servers();
+  for (const Server& server : servers_)
+    taken[server.node] = server.host;
+  std::uint64_t highest = 0;
+  for (const auto& [node, address] : taken) {
+    if (address == host) return node;
+    if (starts_with(node, "ws")) highest = std::max(highest, config::parse_whole(node.substr(2)).value_or(0));
+  }
+  return "ws" + std::to_string(highest + 1);
+}
+
+void Setup::add_server(const std::string& host) {
+  if (!servers_.empty()) require_one_network({servers_.front().host, host});
+  const NodeId node = id_for(host);
+  if (find_node(cluster_.nodes, node) != nullptr) return;
+  // Before the address, by which a repeated command knows the server.
+  if (!is_new_) folder_.write(node + "/" + kJoinsFile, "");
+  folder_.note_server(node, host);
+  // The operator may have moved the cluster below a path, and Prometheus expects one port at all servers.
+  const NodeSettings model = cluster_.nodes.empty() ? NodeSettings() : cluster_.nodes.front();
+  const std::string entry = node_entry(node, host, model.client_url.empty() ? "https://" + name_ : model.client_url,
+                                       folder_.key_of(node), model.admin ? model.admin->port : kAdminPort);
+  const auto refusal = [&](const std::string& why) {
+    return UsageError(node + " cannot be added to " + folder_.path(kClusterFile) + ":\n" + why +
+                      "\nAdd this entry to nodes, with what it lacks, and repeat the command:\n" + entry);
+  };
+  std::optional<std::string> text = with_entry(text_, entry);
+  if (!text) throw refusal("this command can only add to a list whose key `nodes:` has a line of its own");
+  try {
+    take_text(std::move(*text));
+  } catch (const config::ConfigError& error) {
+    throw refusal(error.what());
+  }
+  added_.push_back(node);
+}
+
+void Setup::replace_key(const NodeId& node) {
+  const NodeSettings* const listed = find_node(cluster_.nodes, node);
+  const std::string path = folder_.path(kClusterFile);
+  if (listed == nullptr) throw UsageError(path + " has no node " + node);
+  if (listed->keys.size() != 1 || text_.find(listed->keys.front()) == std::string::npos)
+    throw UsageError("the entry of " + node + " in " + path +
+                     " must have exactly one key, as inkmesh keygen prints it");
+  take_text(replace_all(text_, listed->keys.front(), folder_.new_key(node)));
+}
+
+void Setup::move_behind_nat(const std::string& host) {
+  take_text(behind_nat(text_, host));
+  for (const NodeSettings& node : cluster_.nodes) {
+    if (node.mesh.listen.host != host && node.gossip.listen.host != host && node.client.listen.host != host) continue;
+    throw UsageError("the server at " + host + " does not have that address itself, as behind NAT. In the entry of " +
+                     node.id + R"(, write each address as {listen: "0.0.0.0:PORT", advertise: "ADDRESS:PORT"})");
+  }
+}
+
+void Setup::trust_source(const std::string& address) {
+  if (is_trusted_proxy(cluster_, address)) return;
+  const std::string entry = address + (address.find(':') == std::string::npos ? "/32" : "/128");
+  std::optional<std::string> text = with_proxy(text_, entry);
+  if (!text) throw UsageError("a balancer connects from " + address + ". Add " + entry + " to trusted_proxies");
+  take_text(std::move(*text));
+}
+
+// ---- writing --------------------------------------------------------------------------------------------------------
+
+std::string Setup::present_balancer_file() const {
+  return folder_.has(kBalancerFile) ? folder_.read(kBalancerFile) : new_balancer_file(name_);
+}
+
+std::string Setup::balancer_file(std::vector<std::string>& mended) const {
+  std::set<NodeId> known;
+  for (const auto& [node, host] : folder_.servers())
+    known.insert(node);
+  const std::optional<std::string> text = with_servers(present_balancer_file(), servers_, known);
+  if (!text) {
+    throw UsageError(folder_.path(kBalancerFile) +
+                     " has no server line in 'backend nodes'. Add one, or delete the file to get a new one");
+  }
+  return with_safe_defaults(*text, mended);
+}
+
+void Setup::check_secrets() const {
+  for (const TokenKeySettings& key : cluster_.auth ? cluster_.auth->keys : std::vector<TokenKeySettings>()) {
+    const std::string name = starts_with(key.file, kInstalledFolder) ? key.file.substr(kInstalledFolder.size()) : "";
+    if (name == kSecretFile && !folder_.has(name))
+      throw UsageError(folder_.path(name) + " is missing. Copy " + kInstalledSecret + " from a server");
+    try {
+      if (!name.empty() && folder_.has(name)) access::checking_keys(key.algorithm, folder_.read(name));
+    } catch (const std::runtime_error& error) {
+      throw UsageError(folder_.path(name) + ": " + error.what());
+    }
+  }
+  for (const NodeSettings& node : cluster_.nodes) {
+    if (node.keys.empty() || !folder_.has_key(node.id)) continue;
+    if (std::find(node.keys.begin(), node.keys.end(), folder_.key_of(node.id)) != node.keys.end()) continue;
+    throw UsageError(folder_.path(node.id + "/" + node.id + ".key") +
+                     " is not the key that the cluster file lists for " + node.id +
+                     ". If the server has the listed key, delete this file. To replace the key, run: inkmesh init " +
+                     name_ + " --new-key " + node.id);
+  }
+}
+
+void Setup::write() {
+  check_secrets();
+  if (!is_new_) {
+    // The servers may have any earlier version of a cluster file that comes without its history.
+    if (!folder_.has("versions")) folder_.note_rebuilt();
+    folder_.note_version(folder_.read(kClusterFile));
+  }
+  std::vector<std::string> mended;
+  const std::string balancer_text = balancer_file(mended);
+  folder_.note_version(present_balancer_file());
+  save(kClusterFile, text_);
+  save(kBalancerFile, balancer_text);
+  if (!mended.empty())
+    std::cout << "Added safer defaults to " << folder_.path(kBalancerFile) << ": " << joined(mended) << ".\n";
+  write_nodes();
+  folder_.write(std::string(kBalancerFolder) + "/" + kBalancerFile, balancer_text);
+  write_installer(kBalancerFolder, replace_all(kBalancerInstaller, "@NAME@", name_));
+}
+
+void Setup::save(const std::string& name, const std::string& text) const {
+  folder_.note_version(text);
+  if (!folder_.has(name) || folder_.read(name) != text) folder_.write(name, text);
+}
+
+/// A removed node also gets the cluster file, and the firewalls stay open to it, because it has to hand off its strokes.
+void Setup::write_nodes() const {
+  for (const Server& server : servers_)
+    folder_.note_server(server.node, server.host);
+  const std::map<NodeId, std::string> all = folder_.servers();
+  std::vector<std::string> peers;
+  for (const auto& [node, host] : all) {
+    peers.push_back(machine_address(host));
+    for (const char* const list : {kSourcesFile, kFormerFile}) {
+      for (const std::string& address : folder_.read_list(node + "/" + list))
+        peers.push_back(machine_address(address));
+    }
+    write_secrets(node);
+  }
+  for (const Server& server : servers_) {
+    folder_.write(server.node + "/firewall.nft",
+                  firewall_rules(server.host, servers_, peers, cluster_.trusted_proxies));
+    const std::string joins = server.node + "/" + kJoinsFile;
+    if (folder_.has(joins)) folder_.write(joins, admin_urls(cluster_, server.node));
+  }
+  for (const auto& [node, host] : all) {
+    folder_.write(node + "/" + kClusterFile, text_);
+    write_installer(node, node_installer(node, cluster_, servers_));
+  }
+}
+
+/// A removed server gets no new secret, because it may be removed for having been broken into.
+void Setup::write_secrets(const NodeId& node) const {
+  const bool is_listed = find_node(cluster_.nodes, node) != nullptr;
+  Lines names;
+  if (is_listed && folder_.has_key(node)) names.push_back(node + ".key");
+  for (const std::string& name : shared_files_of(cluster_)) {
+    if (!is_listed || !folder_.has(name)) continue;
+    const std::string copy = std::filesystem::path(node) / name;
+    // The installers may replace a secret that this folder has had.
+    if (folder_.has(copy)) folder_.note_version(folder_.read(copy));
+    folder_.note_version(folder_.read(name));
+    folder_.write(copy, folder_.read(name));
+    names.push_back(name);
+  }
+  folder_.write(node + "/" + kSecretsFile, join_lines(names));
+}
+
+void Setup::write_installer(const std::string& subfolder, const std::string& script) const {
+  folder_.write(subfolder + "/versions", folder_.read("versions"));
+  folder_.write(subfolder + "/install", script);
+}
+
+}  // namespace inkmesh::cli::setup

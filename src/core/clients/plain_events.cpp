@@ -1,0 +1,33 @@
+#include "core/clients/plain_events.h"
+
+#include <algorithm>
+
+#include "core/clients/fan_out.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// False for the gap of a permanently removed stroke, which lists only itself.
+bool removes_others(const Stroke& entry) {
+  if (entry.removes == nullptr) return false;
+  const RangeSet::Entries& names = entry.removes->entries();
+  return std::any_of(names.begin(), names.end(), [](const auto& name) { return forgotten_epoch(name.first).empty(); });
+}
+
+}  // namespace
+
+void PlainEvents::pass(const ChannelLog& log, const RemovalIndex& removals, const StrokePtr& entry, Cursor& cursor,
+                       DeliverPlain& out) {
+  const bool is_repeated = log.withheld.duplicates.has_copy_in(*entry, cursor);
+  id_.advance(log, *entry, cursor.at(entry->origin));
+  move_past(cursor, {entry});
+  if (is_repeated) return;
+  const bool is_painted = !entry->data.empty() && !removals.hides(log, *entry);
+  const bool tells_removal = removes_others(*entry) && entry->seq > quiet_.at(entry->origin);
+  if (!is_painted && !tells_removal) return;
+  out.events.push_back({entry, is_painted, tells_removal, id_.id()});
+  out.credit_bytes += stroke_bytes(*entry) + id_bytes_of(out.events.back().id, 0);
+}
+
+}  // namespace inkmesh::core

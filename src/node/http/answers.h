@@ -1,0 +1,21 @@
+// Turns the core's answers to HTTP requests into responses.
+#pragma once
+
+#include <string>
+#include <variant>
+
+#include "inkmesh/effect.h"
+#include "server/http_messages.h"
+
+namespace inkmesh::node {
+
+using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
+
+server::HttpResponse json_response(int status, std::string body);
+
+server::HttpResponse response_to(const SendAck& ack);
+server::HttpResponse response_to(const SendDeleted& deleted);
+server::HttpResponse response_to(const SendError& error);
+server::HttpResponse response_to(const HistoryPage& page);
+
+}  // namespace inkmesh::node

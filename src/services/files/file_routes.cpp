@@ -1,0 +1,43 @@
+#include "services/files/file_routes.h"
+
+#include <utility>
+
+#include "base/reserved_names.h"
+#include "node/http/request_input.h"
+
+namespace inkmesh::node {
+namespace {
+
+const std::string& file_name_in(const server::RouteAddress& address) {
+  const std::string& name = address.parameters.at(1);
+  if (valid_file_name(name) && !is_document(file_channel(address.drawing, name))) return name;
+  throw BadRequest("the address must end with the SHA-256 of the file, 64 digits of 0-9 a-f");
+}
+
+}  // namespace
+
+/// The name determines the bytes, so no parameter could change the result.
+server::HttpAction read_load_file(server::HttpRequest& request, const server::RouteAddress& address) {
+  return server::ServiceRequest::of(
+      LoadFile{request.conn, address.drawing, file_name_in(address), request.access.token == nullptr});
+}
+
+server::HttpAction read_store_file(server::HttpRequest& request, const server::RouteAddress& address) {
+  check_query(address.query, CallKind::write);
+  std::string name = address.parameters.size() > 1 ? file_name_in(address) : std::string();
+  if (request.body.empty()) throw BadRequest("the request has no body");
+  std::string type = request.content_type.empty() ? "application/octet-stream" : request.content_type;
+  if (!valid_file_type(type)) throw BadRequest("Content-Type must be at most 100 characters without quotes");
+  return server::ServiceRequest::of(StoreFile{request.conn, address.drawing, std::move(name), std::move(type),
+                                              std::move(request.body), request.access.user_id(), request.share});
+}
+
+server::HttpAction read_remove_file(server::HttpRequest& request, const server::RouteAddress& address) {
+  if (!request.access.may_remove_permanently()) return request.denied(server::kRemovePermanently, address.drawing);
+  check_query(address.query, CallKind::deletion);
+  check_unused_body(request.body, CallKind::deletion);
+  return server::ServiceRequest::of(RemoveFile{request.conn, address.drawing, file_name_in(address),
+                                               request.access.user_id(), request.access.caller()});
+}
+
+}  // namespace inkmesh::node

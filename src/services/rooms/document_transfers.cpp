@@ -1,0 +1,257 @@
+#include "services/rooms/document_transfers.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "base/json_writer.h"
+#include "model/drawing_size.h"
+#include "model/feed.h"
+#include "node/effects.h"
+#include "node/http/answers.h"
+#include "server/http.h"
+#include "server/http_syntax.h"
+#include "server/limits.h"
+#include "services/rooms/document_needs.h"
+#include "services/yjs/update.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// For strokes that other nodes may have. Then the copy has what is here.
+constexpr MonotonicMs kWaitForNodesMs = 5'000;
+constexpr MonotonicMs kGiveUpMs = 8'000;
+static_assert(kWaitForNodesMs < kGiveUpMs && kGiveUpMs < server::kHttpAnswerMs);
+/// The server waits longer for a large document, but not so long.
+constexpr MonotonicMs kLoadMs = 60'000;
+constexpr MonotonicMs kTransferAskAgainMs = 200;
+constexpr MonotonicMs kTransferLookAgainMs = 10;
+constexpr std::size_t kTransfersMax = 100;
+/// Of all transfers. One document has room for sure.
+constexpr std::size_t kBytesMax = std::size_t{80} << 20;
+constexpr std::size_t kTransferBytes = kBytesMax / kTransfersMax / 10;
+
+/// Of the answer to LoadDocument: `false` if nodes that do not answer may have more.
+constexpr std::string_view kCompleteHeader = "Inkmesh-Complete";
+
+constexpr const char* kFull = "too many whole documents are on their way: try again";
+constexpr const char* kNodesAway = "nodes that may have the document do not answer: try again";
+
+server::HttpResponse saved_response(const Channel& drawing) {
+  server::HttpResponse response;
+  response.status = 201;
+  response.body = JsonWriter().begin_object().member("channel", drawing).member("saved", true).end_object().take();
+  return response;
+}
+
+std::string tag_of(const Cursor& strokes) {
+  return '"' + core::version_text(core::version_of(strokes)) + '"';
+}
+
+/// The document has at least these strokes. Its ETag is weak, because their bytes change when they are merged.
+server::HttpResponse document_response(std::string update, const Cursor& strokes, bool complete) {
+  server::HttpResponse response;
+  response.content_type = "application/octet-stream";
+  response.headers = {{"X-Content-Type-Options", "nosniff"},
+                      {std::string(kCompleteHeader), complete ? "true" : "false"},
+                      {"ETag", "W/" + tag_of(strokes)},
+                      {"Access-Control-Expose-Headers", std::string(kCompleteHeader) + ", ETag"}};
+  response.may_become_304 = false;  // read_on() decides, before the document is loaded
+  response.body = std::move(update);
+  return response;
+}
+
+server::HttpResponse response_for(const Rejection& rejection) {
+  if (rejection.size_limit != 0)
+    return response_to(
+        SendError{0, {}, ErrorCode::storage_full, rejection.reason, core::kFullRetryMs, {}, rejection.size_limit});
+  if (rejection.code == kCloseGone) return server::http_error(410, rejection.reason);
+  return server::http_error(rejection.code == kCloseTooLarge ? 413 : 503, rejection.reason);
+}
+
+}  // namespace
+
+void DocumentTransfers::begin(StoreDocument&& asked, MonotonicMs now_ms) {
+  now_ms_ = now_ms;
+  Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
+  transfer.bytes = server::update_bytes(asked);
+  transfer.update = std::move(asked.update);
+  begin(std::move(transfer), std::move(asked.room), std::move(asked.user));
+}
+
+void DocumentTransfers::begin(LoadDocument&& asked, MonotonicMs now_ms) {
+  now_ms_ = now_ms;
+  Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
+  transfer.if_none_match = std::move(asked.if_none_match);
+  begin(std::move(transfer), std::move(asked.room), {});
+}
+
+void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string user) {
+  // The server has answered the last request of this connection, if that is still here.
+  if (const auto last = find(transfer.http); last != transfers_.end()) end(last->first);
+  // A connection may have another request when the answers for the last one come. So each transfer has a number of its own.
+  const ConnId conn = conn_as(ConnKind::transfer, ++last_conn_);
+  transfer.begin_ms = now_ms_;
+  transfer.bytes += kTransferBytes;
+  Admit admit;
+  admit.channel = transfer.drawing;
+  admit.dialect = Dialect::request;
+  admit.client = name_ + '-' + std::to_string(last_conn_);
+  admit.share = transfer.share;
+  admit.room = std::move(room);
+  admit.may_write = transfer.update != nullptr;
+  admit.user = std::move(user);
+  transfers_.emplace(conn, std::move(transfer));
+  make_room();
+  if (transfers_.count(conn) == 0) return;
+  if (Transfer& begun = transfers_.at(conn); !begun.if_none_match.empty()) {
+    begun.postponed = std::move(admit);
+  } else {
+    ask(conn, std::move(admit));
+  }
+  look(conn);
+}
+
+template <typename Request>
+void DocumentTransfers::ask(ConnId conn, Request request) {
+  request.conn = conn;
+  documents_.take(std::move(request), now_ms_);
+}
+
+// ---- what the documents send ----------------------------------------------------------------------------------------
+
+void DocumentTransfers::take(const std::vector<DocumentOutput::Answer>& answers, MonotonicMs now_ms) {
+  now_ms_ = now_ms;
+  for (const auto& [conn, message] : answers)
+    if (transfers_.count(conn) != 0) on_message(conn, message);
+}
+
+void DocumentTransfers::on_message(ConnId conn, const DocumentMessage& message) {
+  const Transfer& transfer = transfers_.at(conn);
+  if (std::holds_alternative<told::StateWanted>(message)) {
+    // The document is loaded, so it can tell what is new.
+    if (transfer.update != nullptr) ask(conn, EditRequest{{}, transfer.update, true});
+  } else if (std::holds_alternative<told::Saved>(message)) {
+    finish(conn, saved_response(transfer.drawing));
+  } else if (const auto* const content = std::get_if<told::Content>(&message)) {
+    // An app may write a template into an empty document, so it must be empty for sure.
+    const bool is_doubtful = !transfer.complete && *content->update == yjs::write({});
+    finish(conn, is_doubtful ? server::http_error(503, kNodesAway)
+                             : document_response(*content->update, transfer.strokes, transfer.complete));
+  } else if (const auto* const rejection = std::get_if<told::Rejected>(&message)) {
+    finish(conn, response_for(*rejection));
+  }
+}
+
+// ---- time -----------------------------------------------------------------------------------------------------------
+
+void DocumentTransfers::run(MonotonicMs now_ms) {
+  now_ms_ = now_ms;
+  for (auto next = transfers_.begin(); next != transfers_.end();)
+    look((next++)->first);
+}
+
+void DocumentTransfers::look(ConnId conn) {
+  const Transfer& transfer = transfers_.at(conn);
+  if (now_ms_ >= transfer.begin_ms + (transfer.update == nullptr ? kLoadMs : server::kHttpAnswerMs)) {
+    end(conn);  // the server has answered
+  } else if (transfer.update == nullptr) {
+    read_on(conn);
+  }
+}
+
+void DocumentTransfers::read_on(ConnId conn) {
+  Transfer& transfer = transfers_.at(conn);
+  if (transfer.phase == Transfer::Phase::ask && now_ms_ >= transfer.ask_ms) {
+    transfer.phase = Transfer::Phase::asked;
+    HistoryRequest request;
+    request.conn = transfer.http;
+    request.channel = document_channel(transfer.drawing);
+    // The page behind the last stroke has only the cursor.
+    request.start.kind = StartAt::Kind::since;
+    request.start.since = kNumberMax;
+    return step_(std::move(request));
+  }
+  if (transfer.phase == Transfer::Phase::known && transfer.postponed) {
+    const bool exists = !transfer.strokes.empty();
+    if (transfer.complete && exists && server::names_tag(transfer.if_none_match, tag_of(transfer.strokes))) {
+      server::HttpResponse unchanged = document_response({}, transfer.strokes, true);
+      unchanged.status = 304;
+      return finish(conn, std::move(unchanged));
+    }
+    return ask(conn, *std::exchange(transfer.postponed, std::nullopt));
+  }
+  if (transfer.phase == Transfer::Phase::known && documents_.has(transfer.drawing, transfer.strokes)) {
+    transfer.phase = Transfer::Phase::read;
+    return ask(conn, SyncRequest());
+  }
+  // A document that may be empty only here sends nothing for some time.
+  const bool is_being_read = transfer.phase == Transfer::Phase::read && transfer.strokes.size() != 0;
+  if (!transfer.complete && !is_being_read && now_ms_ >= transfer.begin_ms + kGiveUpMs)
+    finish(conn, server::http_error(503, kNodesAway));
+}
+
+bool DocumentTransfers::take(Effect& answer) {
+  const auto found = find(recipient_of(answer));
+  if (found == transfers_.end()) return false;
+  Transfer& transfer = found->second;
+  if (const auto* const error = std::get_if<SendError>(&answer)) {
+    finish(found->first, response_to(*error));
+  } else if (auto* const page = std::get_if<HistoryPage>(&answer)) {
+    const bool waits = !page->complete && now_ms_ < transfer.begin_ms + kWaitForNodesMs;
+    transfer.phase = waits ? Transfer::Phase::ask : Transfer::Phase::known;
+    transfer.ask_ms = now_ms_ + kTransferAskAgainMs;
+    transfer.strokes = std::move(page->cursor);
+    transfer.complete = page->complete;
+  }
+  return true;
+}
+
+MonotonicMs DocumentTransfers::next_ms() const {
+  MonotonicMs next_ms = std::numeric_limits<MonotonicMs>::max();
+  for (const auto& [conn, transfer] : transfers_) {
+    const bool stores = transfer.update != nullptr;
+    next_ms = std::min(next_ms, stores ? transfer.begin_ms + server::kHttpAnswerMs : now_ms_ + kTransferLookAgainMs);
+  }
+  return next_ms;
+}
+
+void DocumentTransfers::finish(ConnId conn, server::HttpResponse&& response) {
+  const ConnId http = transfers_.at(conn).http;
+  end(conn);
+  answer_(http, std::move(response));
+}
+
+void DocumentTransfers::end(ConnId conn) {
+  transfers_.erase(conn);
+  documents_.on_closed(conn, now_ms_);
+}
+
+bool DocumentTransfers::is_full() const {
+  std::size_t bytes = 0;
+  for (const auto& [conn, transfer] : transfers_)
+    bytes += transfer.bytes;
+  return bytes > kBytesMax || transfers_.size() > kTransfersMax;
+}
+
+void DocumentTransfers::make_room() {
+  while (is_full()) {
+    std::map<std::uint64_t, std::size_t> by_share;
+    for (const auto& [conn, transfer] : transfers_)
+      by_share[transfer.share] += transfer.bytes;
+    const auto takes_less = [&](const auto& a, const auto& b) {
+      return std::pair(by_share[a.second.share], a.second.bytes) < std::pair(by_share[b.second.share], b.second.bytes);
+    };
+    finish(std::max_element(transfers_.begin(), transfers_.end(), takes_less)->first, server::http_error(503, kFull));
+  }
+}
+
+std::map<ConnId, DocumentTransfers::Transfer>::iterator DocumentTransfers::find(ConnId http) {
+  return std::find_if(transfers_.begin(), transfers_.end(),
+                      [http](const auto& transfer) { return transfer.second.http == http; });
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,89 @@
+// Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a person in the room
+// for a short time, with Dialect::request. So it has the memory, the limits and the answers of the open documents.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "inkmesh/cursor.h"
+#include "inkmesh/event.h"
+#include "inkmesh/types.h"
+#include "server/http_messages.h"
+#include "services/documents/document_output.h"
+#include "services/documents/documents.h"
+#include "services/rooms/room_routes.h"
+
+namespace inkmesh::node {
+
+class DocumentTransfers {
+ public:
+  using Answer = std::function<void(ConnId, server::HttpResponse&&)>;
+  using Step = std::function<void(Event&&)>;
+
+  /// `name`: of this process among the authors of strokes. No other process has ever had it. `answer` answers an HTTP
+  /// request, once for each transfer. `step` passes events to the core, from within begin() and run(). `documents` must outlive
+  /// the transfers.
+  DocumentTransfers(Documents& documents, ClientName name, Answer answer, Step step)
+      : documents_(documents), name_(std::move(name)), answer_(std::move(answer)), step_(std::move(step)) {}
+
+  void begin(StoreDocument&& asked, MonotonicMs now_ms);
+  void begin(LoadDocument&& asked, MonotonicMs now_ms);
+
+  /// Takes what the documents have for these requests.
+  void take(const std::vector<DocumentOutput::Answer>& answers, MonotonicMs now_ms);
+  /// Takes an answer of the core. False: it does not belong to a transfer.
+  bool take(Effect& answer);
+  /// Does what is due.
+  void run(MonotonicMs now_ms);
+  /// When run() has something to do next.
+  MonotonicMs next_ms() const;
+
+ private:
+  struct Transfer {
+    ConnId http = 0;
+    Channel drawing;
+    std::uint64_t share = 0;            ///< see ConnOpened
+    CheckedUpdatePtr update = nullptr;  ///< to be stored. Null: the document is read
+    MonotonicMs begin_ms = 0;
+    // To read a document, the core first gets what other nodes have. Then the document gets these strokes, and then the transfer.
+    enum class Phase { ask, asked, known, read } phase = Phase::ask;
+    MonotonicMs ask_ms = 0;  ///< when to ask the core
+    Cursor strokes = {};     ///< of the document
+    bool complete = false;   ///< other nodes cannot have more
+    std::size_t bytes = 0;   ///< of memory
+    std::string if_none_match = {};
+    /// The document is not loaded while the client may have it already.
+    std::optional<Admit> postponed = {};
+  };
+
+  void begin(Transfer&& transfer, std::string room, std::string user);
+  template <typename Request>
+  void ask(ConnId conn, Request request);
+  // Each of these may end the transfer.
+  void on_message(ConnId conn, const DocumentMessage& message);
+  void read_on(ConnId conn);
+  void look(ConnId conn);
+  void finish(ConnId conn, server::HttpResponse&& response);
+  /// Without an answer.
+  void end(ConnId conn);
+  std::map<ConnId, Transfer>::iterator find(ConnId http);
+  bool is_full() const;
+  /// While there are too many, refuses the largest one of the address whose transfers take the most memory.
+  void make_room();
+
+  Documents& documents_;
+  const ClientName name_;
+  const Answer answer_;
+  const Step step_;
+  MonotonicMs now_ms_ = 0;
+  ConnId last_conn_ = 0;
+  std::map<ConnId, Transfer> transfers_;  ///< by their connections to the documents, which are within the process
+};
+
+}  // namespace inkmesh::node

@@ -1,0 +1,70 @@
+#include "services/rooms/room_routes.h"
+
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "base/percent_encoding.h"
+#include "base/reserved_names.h"
+#include "node/http/request_input.h"
+#include "server/http.h"
+#include "services/yjs/room_name.h"
+
+namespace inkmesh::node {
+namespace {
+
+server::HttpResponse refusal_of_update(const yjs::Refusal& fault) {
+  const std::string reason = fault.reason;
+  if (fault.too_large) {
+    return server::http_error(413, "the update is too large (" + reason + "): send it as several smaller updates");
+  }
+  return server::http_error(400, "the body is not a valid update of Yjs (" + reason +
+                                     "): send the bytes that Y.encodeStateAsUpdate() returns, not JSON, base64 or "
+                                     "the V2 encoding");
+}
+
+}  // namespace
+
+std::optional<server::HttpResponse> find_room(server::HttpRequest& request, server::RouteAddress& address) {
+  // The call would go to the room whose name ends before the #.
+  if (server::path_of(request.target).find('#') != std::string::npos)
+    return server::http_error(400, "a # in a room must be written as %23");
+  if (!append_percent_decoded(address.room, address.rest) || address.room.empty() ||
+      address.room.size() > kRoomBytesMax) {
+    return server::http_error(ErrorCode::bad_channel,
+                              "the address must end with the name of a room, of 1 to 1000 bytes");
+  }
+  // The address of a stroke's removal would delete another room.
+  if (request.method == "DELETE" && address.rest.find("/strokes/") != std::string_view::npos) {
+    return server::http_error(
+        400,
+        "edits of a document are not removed one by one: delete the text in an editor, or the whole document with "
+        "DELETE /documents/ROOM. In the name of a room, write %2F for each slash");
+  }
+  address.drawing = yjs::drawing_of_room(address.room);
+  request.access = request.access.to_room(address.room, address.drawing);
+  return std::nullopt;
+}
+
+server::HttpAction read_load_document(server::HttpRequest& request, const server::RouteAddress& address) {
+  check_query(address.query, CallKind::read);
+  return server::ServiceRequest::of(
+      LoadDocument{request.conn, address.drawing, request.share, address.room, request.if_none_match});
+}
+
+server::HttpAction read_store_document(server::HttpRequest& request, const server::RouteAddress& address) {
+  check_query(address.query, CallKind::document_update);
+  auto checked = CheckedUpdate::check(request.body);
+  if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) return refusal_of_update(*fault);
+  auto& update = std::get<CheckedUpdatePtr>(checked);
+  // Yjs would ignore them, but "saved" must not be the answer to several updates of which one is stored.
+  const std::size_t end = request.body.size() - update->outline.trailing_bytes;
+  if (request.body.find_first_not_of(std::string_view("\0\r\n ", 4), end) != std::string::npos) {
+    throw BadRequest(
+        "the body continues after its Yjs update: send one update in each request, or join them with Y.mergeUpdates()");
+  }
+  return server::ServiceRequest::of(StoreDocument{request.conn, address.drawing, std::move(update),
+                                                  request.access.user_id(), request.share, address.room});
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,52 @@
+// What the table of routes needs for Yjs: the WebSocket endpoints, and the handlers for whole documents (see server::ReadRequest).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "inkmesh/types.h"
+#include "server/routes.h"
+#include "services/documents/document_requests.h"
+
+namespace inkmesh::server {
+
+// In yjs_protocol.cpp.
+extern const Endpoint kYjsEndpoint;
+extern const Endpoint kHocuspocusEndpoint;
+
+}  // namespace inkmesh::server
+
+namespace inkmesh::node {
+
+/// An update of Yjs for a room's document.
+struct StoreDocument {
+  ConnId conn = 0;
+  Channel drawing;  ///< see yjs::drawing_of_room()
+  CheckedUpdatePtr update;
+  std::string user;         ///< see Stroke
+  std::uint64_t share = 0;  ///< see ConnOpened
+  std::string room = {};    ///< as the app names it
+};
+
+/// The answer is the whole document as one update.
+struct LoadDocument {
+  ConnId conn = 0;
+  Channel drawing;
+  std::uint64_t share = 0;
+  std::string room = {};
+  std::string if_none_match = {};  ///< the request's header
+};
+
+/// See server::RouteRight::FindRoom.
+std::optional<server::HttpResponse> find_room(server::HttpRequest& request, server::RouteAddress& address);
+
+/// On the room that the pattern's `*` names, or on that room's drawing.
+constexpr server::RouteRight on_room(Right right) {
+  return {server::RouteRight::Kind::on_room, right, nullptr, nullptr, find_room};
+}
+
+server::HttpAction read_load_document(server::HttpRequest& request, const server::RouteAddress& address);
+server::HttpAction read_store_document(server::HttpRequest& request, const server::RouteAddress& address);
+
+}  // namespace inkmesh::node

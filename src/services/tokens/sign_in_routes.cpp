@@ -1,0 +1,145 @@
+#include "services/tokens/sign_in_routes.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "access/sign_in.h"
+#include "base/json_writer.h"
+#include "base/reserved_names.h"
+#include "base/text.h"
+#include "base/unicode_text.h"
+#include "config/config_values.h"
+#include "node/http/request_input.h"
+#include "server/http.h"
+#include "services/tokens/revocation_calls.h"
+#include "services/yjs/room_name.h"
+
+namespace inkmesh::node {
+namespace {
+
+const SignInSettings* sign_in_of(const server::HttpRequest& request) {
+  return request.tokens != nullptr && request.tokens->sign_in() ? &*request.tokens->sign_in() : nullptr;
+}
+
+server::HttpResponse answer_with(const access::SignedToken& token) {
+  server::HttpResponse response;
+  response.status = 201;
+  JsonWriter json;
+  json.begin_object().member("token", token.text).member("expires", config::format_time(token.expires_s));
+  response.body = json.end_object().take();
+  return response;
+}
+
+/// A token that is revoked from the start must not be handed out as if it worked.
+std::optional<server::HttpResponse> refusal_of_new(const access::SignedToken& token,
+                                                   const server::HttpRequest& request) {
+  const auto checked = request.tokens->check(token.text, request.now_s);
+  const auto* const reason = std::get_if<std::string>(&checked);
+  if (reason == nullptr) return std::nullopt;
+  return server::http_error(403, "nodes would refuse the new token: " + *reason);
+}
+
+/// The channel, or the drawing of the room. Exactly one of them is given.
+Channel drawing_named(const std::optional<std::string>& channel, const std::optional<std::string>& room) {
+  if (channel.has_value() == room.has_value()) throw BadRequest("give either channel or room");
+  if (channel && !valid_client_channel(*channel))
+    throw BadRequest("channel must be 1 to 128 bytes of A-Z a-z 0-9 _ . : -");
+  if (room && (room->empty() || room->size() > kRoomBytesMax)) throw BadRequest("room must be 1 to 1000 bytes");
+  return channel ? *channel : yjs::drawing_of_room(*room);
+}
+
+struct LinkBody {
+  access::LinkRequest link;
+  bool resets = false;
+};
+
+LinkBody read_link_body(std::string_view json) {
+  // Strict, because a misspelled `reset` would leave the old links valid.
+  const StrictFields fields(json, {"channel", "room", "right", "reset", "keep_history"}, "channel or room, and right");
+  const std::optional<std::string> room = fields.text("room");
+  const Channel drawing = drawing_named(fields.text("channel"), room);
+  if (room && ends_with(*room, "*"))
+    throw BadRequest("room must not end in *, because in a token that stands for all rooms that begin so");
+  const std::optional<Right> right = right_of(fields.text("right").value_or(""));
+  if (right != Right::read && right != Right::write) throw BadRequest("right must be read or write");
+  return {{drawing, room.value_or(""), *right, fields.flag("keep_history")}, fields.flag("reset")};
+}
+
+}  // namespace
+
+// ---- people ---------------------------------------------------------------------------------------------------------
+
+server::HttpAction tell_access(server::HttpRequest& request, const server::RouteAddress& address) {
+  const QueryParameters parameters(address.query, {"channel", "room"}, CallKind::read);
+  const auto given = [&](const char* name) {
+    return parameters.has(name) ? std::optional(parameters.text(name)) : std::nullopt;
+  };
+  const SignInSettings* const sign_in = sign_in_of(request);
+  JsonWriter json;
+  json.begin_object().member("auth", request.tokens != nullptr);
+  json.member("sign_in", sign_in == nullptr ? "off" : sign_in->user_header.empty() ? "invitation" : "proxy");
+  if (parameters.has("channel") || parameters.has("room")) {
+    const Channel drawing = drawing_named(given("channel"), given("room"));
+    json.member("anonymous",
+                name_of(request.tokens == nullptr ? Right::admin : request.tokens->anonymous()->on(drawing)));
+  }
+  server::HttpResponse response;
+  response.body = json.end_object().take();
+  return response;
+}
+
+/// The proxy has shown its login page by now. The start page fetches the token, so that no address and no log has it.
+server::HttpAction return_from_login(server::HttpRequest& /*request*/, const server::RouteAddress& /*address*/) {
+  return server::redirect_to("boards#signed-in");
+}
+
+/// A proxy may take this path to end its own session.
+server::HttpAction return_from_logout(server::HttpRequest& /*request*/, const server::RouteAddress& /*address*/) {
+  return server::redirect_to("boards");
+}
+
+server::HttpAction sign_in_by_proxy(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
+  if (auto refusal = server::refusal_without_sign_in(request)) return std::move(*refusal);
+  if (sign_in_of(request)->user_header.empty())
+    return server::http_error(409, "people sign in by invitation here: auth.sign_in has no user_header");
+  if (request.vouched_user.empty()) return server::http_error(403, "no trusted proxy has named a user");
+  if (!request.tokens->knows_revocations()) return server::http_error(503, access::kRevocationsUnknown);
+  const access::SignedToken token = access::sign_for_proxy(*request.tokens, request.vouched_user, request.now_s);
+  return refusal_of_new(token, request).value_or(answer_with(token));
+}
+
+server::HttpAction renew_sign_in(server::HttpRequest& request, const server::RouteAddress& address) {
+  const access::TokenPtr& token = request.access.token;
+  if (!access::is_personal(*token) || token->sign_in != access::SignIn::invitation)
+    return server::http_error(403, "only the token of an invitation can be renewed");
+  check_query(address.query, CallKind::write);
+  check_unused_body(request.body, CallKind::write);
+  const access::SignedToken renewed = access::sign_renewal(*request.tokens, *token, request.now_s);
+  return refusal_of_new(renewed, request).value_or(answer_with(renewed));
+}
+
+// ---- links ----------------------------------------------------------------------------------------------------------
+
+server::HttpAction make_link(server::HttpRequest& request, const server::RouteAddress& address) {
+  if (QueryParameters(address.query, {"reset"}, CallKind::write).has("reset"))
+    throw BadRequest("reset belongs in the body. Nothing was done");
+  const auto [link, resets] = read_link_body(as_utf8(request.body));
+  const access::Access caller = link.room.empty() ? request.access : request.access.to_room(link.room, link.drawing);
+  if (!caller.may(Right::admin, link.drawing))
+    return server::http_error(403, "making links needs the right admin on " + link.drawing);
+  const std::int64_t reset_s = resets ? access::reset_time(*request.tokens, link, request.now_s) : 0;
+  const access::SignedToken token = access::sign_link(*request.tokens, link, *caller.token, reset_s, request.now_s);
+  if (auto refusal = refusal_of_new(token, request)) return std::move(*refusal);
+  if (!resets) return answer_with(token);
+  RevocationCall call{request.conn,
+                      {access::link_id(link.drawing, link.right), {}, reset_s},
+                      access::end_of_signed_tokens(request.now_s),
+                      caller.user_id()};
+  call.reset = {link.drawing, link.right, answer_with(token).body, !request.access.may(Right::admin, {})};
+  return server::ServiceRequest::of(std::move(call));
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,3 @@
+inkmesh_library(inkmesh_wiring)
+target_compile_options(inkmesh_wiring PRIVATE ${INKMESH_LESS_OPTIMIZED})
+target_link_libraries(inkmesh_wiring PUBLIC inkmesh_services)

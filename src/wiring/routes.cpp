@@ -1,0 +1,98 @@
+// Who may call what. Each row has method, pattern, right, source of the token, body limit, handler and flags: server/routes.h says what they
+// mean. docs/openapi.yaml describes the same routes, and a test holds it to this table.
+#include "wiring/routes.h"
+
+#include <cstddef>
+
+#include "node/http/channel_routes.h"
+#include "node/http/report_routes.h"
+#include "server/server.h"
+#include "services/files/file_routes.h"
+#include "services/listings/listing_routes.h"
+#include "services/rooms/room_routes.h"
+#include "services/tokens/revocation_calls.h"
+#include "services/tokens/sign_in_routes.h"
+
+namespace inkmesh::wiring {
+
+const server::Routes& routes() {
+  using namespace node;
+  using namespace server;
+  constexpr Right read = Right::read;
+  constexpr Right write = Right::write;
+  constexpr Right admin = Right::admin;
+  constexpr TokenFrom header = TokenFrom::header;
+  constexpr TokenFrom header_or_query = TokenFrom::header_or_query;
+  constexpr TokenFrom header_if_valid = TokenFrom::header_if_valid;
+  constexpr TokenFrom nowhere = TokenFrom::nowhere;
+  constexpr TokenFrom proxy = TokenFrom::proxy;
+  constexpr TokenFrom protocol = TokenFrom::protocol;
+  constexpr BodyLimit kFileBody{{kFileBytesMax, "the limit for a file"}};
+  constexpr BodyLimit kDocumentBody{{0, kDocumentMessageLimit},
+                                    ": send it as several smaller updates, or raise the limit"};
+  // The question must fit into a frame between nodes.
+  constexpr BodyLimit kBackupBody{{std::size_t{2} << 20, "the limit for a request of a backup"}};
+  constexpr unsigned kMonitoring = kAtAdminAddress | kProbe;
+
+  // clang-format off
+  static const Routes table = {
+      // The strokes of a channel.
+      {"GET",    "/channels/{channel}/strokes",               on_channel(read),  header,          kRequestBody, read_history},
+      {"POST",   "/channels/{channel}/strokes",               on_channel(write), header,          kRequestBody, read_publish},
+      {"DELETE", "/channels/{channel}/strokes/{client}/{op}", on_channel(write), header,          kRequestBody, read_removal},
+      {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, read_events, kOpensClient},
+      {"POST",   "/channels/{channel}/signals",               on_channel(write), header,          kRequestBody, read_signal},
+      {"DELETE", "/channels/{channel}",                       on_channel(admin), header,          kRequestBody, read_deletion},
+      {"GET",    "/welcome",                                  kAnyone,           header,          kRequestBody, ServerAnswer::welcome, kOpensClient},
+      {"GET",    "/ws",                                       kAnyone,           protocol,        kRequestBody, &kJsonEndpoint},
+
+      // Operators.
+      {"GET",  "/healthz", kAnyone,                nowhere,         kRequestBody, ServerAnswer::health, kMonitoring},
+      {"GET",  "/readyz",  kAnyone,                nowhere,         kRequestBody, read_report<Report::ready>, kMonitoring | kAnswersOptions},
+      {"GET",  "/status",  on_all(admin),          header_if_valid, kRequestBody, read_report<Report::status>, kMonitoring | kBeforeRevocations},
+      // Also with `node`: `inkmesh status` learns from this answer which node behind a balancer has refused its token.
+      {"GET",  "/status",  kAnyone,                header_if_valid, kRequestBody, read_report<Report::nodes>, kMonitoring | kBeforeRevocations},
+      {"GET",  "/metrics", on_all(admin),          header_if_valid, kRequestBody, read_report<Report::metrics>, kMonitoring},
+      {"GET",  "/verify",  on_all(admin),          header,          kRequestBody, read_report<Report::verify>, kAtAdminAddress},
+      {"POST", "/verify",  on_all(admin, "begin"), header,          kRequestBody, read_report<Report::begin_verify>, kAtAdminAddress},
+      {"POST", "/give-up", on_all(admin, "begin"), header,          kRequestBody, read_give_up, kBeforeRevocations},
+
+      // services/files
+      {"POST",   "/channels/{channel}/files",        on_channel(write), header, kFileBody, read_store_file,  kNamedByContent},
+      {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, read_load_file,   kNamedByContent},
+      {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, read_store_file,  kNamedByContent},
+      {"DELETE", "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, read_remove_file},
+
+      // services/rooms
+      {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, read_load_document,  kHasVersions | kLoadsDocument},
+      {"POST",   "/documents/*", on_room(write), header,   kDocumentBody, read_store_document, kHasVersions},
+      {"DELETE", "/documents/*", on_room(admin), header,   kDocumentBody, read_deletion,       kHasVersions},
+      {"GET",    "/yjs/*",       kAnyone,        protocol, kRequestBody,  &kYjsEndpoint},
+      {"GET",    "/yjs",         kAnyone,        protocol, kRequestBody,  &kHocuspocusEndpoint},
+
+      // services/listings
+      {"GET",  "/changes",     kListing, header, kRequestBody, read_changes},
+      {"GET",  "/channels",    kListing, header, kRequestBody, read_channel_names},
+      {"GET",  "/documents",   kListing, header, kRequestBody, read_document_names},
+      {"GET",  "/connections", kListing, header, kRequestBody, read_connections},
+      {"POST", "/backup",      kListing, header, kBackupBody,  read_backup},
+      {"GET",  "/channels/{channel}/files", on_channel(admin, "list the files of"), header, kRequestBody, read_file_names},
+
+      // services/tokens
+      {"POST", "/revocations",   on_all(admin, "revoke", "tokens"), header,  kRequestBody, read_revocation},
+      // The body names the drawing, so the handler checks the right `admin` on it.
+      {"POST", "/links",         signed_in("make", "links"),        header,  kRequestBody, make_link},
+      {"POST", "/sign-in/renew", signed_in("renew", "a sign-in"),   header,  kRequestBody, renew_sign_in},
+      {"GET",  "/sign-in",       kAnyone,                           nowhere, kRequestBody, return_from_login, kNotForOtherSites},
+      {"POST", "/sign-in",       kAnyone,                           proxy,   kRequestBody, sign_in_by_proxy, kNotForOtherSites},
+      {"GET",  "/sign-out",      kAnyone,                           nowhere, kRequestBody, return_from_logout},
+      {"GET",  "/access",        kAnyone,                           nowhere, kRequestBody, tell_access},
+
+      // services/pages. It fits every path, so it is the last row.
+      {"GET", "/*", kAnyone, nowhere, kRequestBody, ServerAnswer::page},
+  };
+  // clang-format on
+  return table;
+}
+
+}  // namespace inkmesh::wiring

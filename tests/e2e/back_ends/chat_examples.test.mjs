@@ -1,0 +1,171 @@
+// The two chats of docs/examples, in Chromium while nodes are killed.
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { startCluster, startHaproxy } from '../support/balancer.mjs';
+import { launch, watch } from '../support/browser.mjs';
+import { Cluster, httpGet, projectRoot } from '../support/cluster.mjs';
+import { pageOf, publish, request } from '../support/plain.mjs';
+import { Child, freePort, until } from '../support/process.mjs';
+import { removesOf } from '../support/removes.mjs';
+import { requireTokens } from '../support/tokens.mjs';
+import { deleteChannel, eventually } from '../support/waits.mjs';
+import { PYTHON } from './libraries.mjs';
+
+const MARKUP = '</li><img src=x onerror="document.title=1"><b hx-get="/" hx-trigger="load">Größe &amp; 墨</b>';
+const example = (name) => path.join(projectRoot, 'docs/examples', name);
+
+let browser;
+before(async () => {
+  browser = await launch();
+});
+after(() => browser?.close());
+
+/** Two people with a window each. */
+class Windows {
+  /** The messages that both must show. */
+  expected = [];
+
+  static async open(test, url) {
+    const windows = new Windows();
+    windows.pages = [];
+    windows.watched = [];
+    for (let n = 0; n < 2; ++n) {
+      const page = await browser.newPage({ ignoreHTTPSErrors: true });
+      test.after(() => page.close());
+      windows.pages.push(page);
+      windows.watched.push(watch(page));
+      await page.goto(url);
+    }
+    return windows;
+  }
+
+  /** Types a message, without waiting for it. */
+  async type(person, text) {
+    const input = this.pages[person].locator('input');
+    await until('the form is empty', async () => await input.inputValue() === '' && await this.pages[person].locator('.htmx-added').count() === 0);
+    await input.fill(text);
+    await input.press('Enter');
+    this.expected.push(text);
+  }
+
+  async show(expected = this.expected, pages = this.pages) {
+    for (const page of pages) await eventually('the messages', async () => assert.deepEqual(await page.locator('li').allTextContents(), expected));
+  }
+
+  async say(person, text) {
+    await this.type(person, text);
+    await this.show();
+  }
+
+  async checkHarmless() {
+    for (const page of this.pages) assert.deepEqual([await page.locator('li *, img, b').count(), await page.title()], [0, 'Chat']);
+    for (const { elsewhere, errors } of this.watched) assert.deepEqual([elsewhere.filter((url) => url !== this.pages[0].url()), errors], [[], []]);
+  }
+}
+
+/** Kills each node in turn, so that every stream and every first attempt loses its node. */
+async function chatWhileNodesDie(cluster, windows) {
+  for (const node of cluster.nodes) {
+    await windows.type(0, `as ${node.id} dies`);
+    await node.kill();
+    await windows.show();
+    await windows.say(1, `without ${node.id}`);
+    node.start();
+    await cluster.ready();
+  }
+}
+
+it('chat.html continues when nodes are killed, scrolls back, and shows text as text', async (test) => {
+  const cluster = await Cluster.start();
+  test.after(() => cluster.stop());
+  const [ws1, ws2] = cluster.nodes;
+  const old = Array.from({ length: 110 }, (_, n) => `old ${n}`);
+  for (const [n, data] of old.entries()) await publish(cluster.nodes[n % 3], 'chat', { data });
+  const file = path.join(cluster.folder, 'chat.html');
+  const source = await readFile(example('chat.html'), 'utf8');
+  await writeFile(file, source.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => cluster.nodes[node - 1].http));
+  const windows = await Windows.open(test, pathToFileURL(file).href);
+  const [ann, bob] = windows.pages;
+  windows.expected = old.slice(-50);
+  await windows.show();
+
+  await until('bob sees that ann is typing', async () => {
+    await ann.fill('input', 'a');
+    await ann.fill('input', '');
+    return bob.locator('#typing').isVisible();
+  }, undefined, 200);
+  await windows.say(0, MARKUP);
+
+  // The node stores this message, but its answer is lost.
+  await bob.route('**/strokes', async (route) => {
+    const call = route.request();
+    await request(ws1, 'chat/strokes', { body: call.postData(), headers: { 'idempotency-key': call.headers()['idempotency-key'] } });
+    await route.abort();
+  }, { times: 1 });
+  await windows.say(1, 'answer lost');
+  await windows.say(1, 'after the retry');
+  await chatWhileNodesDie(cluster, windows);
+
+  await ws1.kill();
+  for (const from of [10, 0]) {
+    await ann.click('#older');
+    await windows.show([...old.slice(from, 60), ...windows.expected], [ann]);
+  }
+  assert.ok(await ann.locator('#older').isHidden());
+  await windows.checkHarmless();
+
+  const { strokes: [newest] } = await pageOf(ws2, 'chat', 'last=1&plain=1');
+  await publish(ws2, 'chat', { removes: removesOf(newest) });
+  await windows.show(windows.expected.slice(-51, -1));
+  await deleteChannel(ws2, 'chat');
+  await ann.getByText('status 410').waitFor();
+});
+
+it('the chat with htmx continues when nodes are killed, and no text becomes markup', async (test) => {
+  const port = await freePort();
+  const origin = `http://127.0.0.1:${port}`;
+  const prepare = async (created) => {
+    await requireTokens(created);
+    created.settings.auth.anonymous = '{html_chat: read}';
+    created.settings.origins = `["${origin}"]`;
+  };
+  const cluster = await startCluster({ perAddress: 100, prepare });
+  const children = [];
+  test.after(async () => {
+    await Promise.all(children.map((child) => child.stop()));
+    await cluster.stop();
+  });
+  const balancer = await startHaproxy(cluster);
+  const token = cluster.issuer.token({ html_chat: 'write' });
+  const env = { INKMESH_TOKEN: token, SSL_CERT_FILE: cluster.certificate.certificate, no_proxy: '127.0.0.1' };
+  const options = { cwd: path.join(projectRoot, 'tests/e2e'), env };
+  children.push(balancer.child, new Child(PYTHON, [example('htmx_chat.py'), `https://${balancer.address}`, String(port)], options));
+  const { text: source } = await until('the back end serves the page', () => httpGet(origin));
+  assert.doesNotMatch(source, /<script(?! src="\/(htmx|sse)\.js"><\/script>)|\bon\w+=|hx-on|js:/, 'the page has no JavaScript of its own');
+
+  const windows = await Windows.open(test, origin);
+  await windows.say(0, 'Hello');
+  await windows.say(1, MARKUP);
+  assert.equal((await request(cluster.nodes[0], 'html_chat/strokes', { body: { data: MARKUP } })).status, 401, 'a visitor cannot bypass the back end');
+  await chatWhileNodesDie(cluster, windows);
+
+  // After the balancer's 503, htmx opens a stream without an id.
+  for (const page of windows.pages) {
+    await page.evaluate(() => globalThis.addEventListener('htmx:sseError', ({ detail }) => (globalThis.hasGivenUp ||= detail.source.readyState === EventSource.CLOSED)));
+  }
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  for (const page of windows.pages) await until('the EventSource has given up', () => page.evaluate(() => globalThis.hasGivenUp));
+  for (const node of cluster.nodes) node.start();
+  await cluster.ready();
+  await windows.say(0, 'after the outage');
+
+  const { strokes: [first] } = await pageOf(cluster.nodes[0], 'html_chat', 'last=100&plain=1');
+  await publish(cluster.nodes[0], 'html_chat', { removes: removesOf(first) }, { authorization: `Bearer ${token}` });
+  windows.expected.shift();
+  await windows.show();
+  await windows.say(1, 'after the removal');
+  await windows.checkHarmless();
+});

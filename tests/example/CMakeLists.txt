@@ -1,0 +1,5 @@
+add_executable(three_cores three_cores.cpp)
+target_link_libraries(three_cores PRIVATE inkmesh_test_code inkmesh_memory_store inkmesh_core)
+add_test(NAME example.three_cores COMMAND three_cores)
+set_tests_properties(example.three_cores PROPERTIES LABELS "core;short" TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+inkmesh_labels_need("core;short" three_cores)

@@ -1,0 +1,139 @@
+"""Holds the manual, openapi.yaml and the sources to the catalogue of problems. With --write, writes the manual's page first."""
+
+import glob
+import os
+import re
+import sys
+import unittest
+from typing import NamedTuple
+
+from rules import ROOT
+
+CATALOGUE = 'include/inkmesh/problem_codes.h'
+PAGE = 'docs/reference/problems.md'
+FALLBACK = 'src/cli/common/uncoded_answers.cpp'
+
+INTRODUCTION = """# Problem codes
+
+<!-- Generated from include/inkmesh/problem_codes.h by: python3 tests/house/problems_test.py --write -->
+
+Scripts should react to these codes, and only show the texts. A text may be reworded in any release, but a code is never renamed or removed. Later
+releases may add codes, and nodes up to 0.5.0 send none.
+
+In `GET /status`, the arrays `reason_codes`, `problem_codes` and `note_codes` have one code for each text in `reasons`, `problems` and `notes`, in the
+same order. `problem_peers` names the other node that each problem is about, or has an empty string:
+
+```json
+{"problems": ["ws2 does not answer other nodes. …"], "problem_codes": ["peer_down"], "problem_peers": ["ws2"]}
+```
+
+The text has the details and the full remedy. [`inkmesh status`](status.md#the-verdict) also compares the nodes with each
+other, and those findings have no codes.
+"""
+
+SECTIONS = {
+    'reason': ('Reasons to accept no clients', 'These are in `reason_codes` of `/readyz` and `/status`. They can also be in `problem_codes`.'),
+    'problem': ('Problems', 'These are in `problem_codes`, and fail `inkmesh status --check`.'),
+    'note': ('Notes', 'These are in `note_codes`. A healthy cluster can have notes.'),
+    'refusal': ('HTTP errors', 'The field `problem` of an HTTP error tells these from other errors with the same status and `code`.'),
+}
+
+# Browser clients tell these refusals apart by their words: the Yjs protocols have no field for a code, and released clients cannot be changed.
+# Each row has the node's text, the words that a client looks for, and that client.
+WORDS_OF_CLIENTS = [
+    ('pages at this origin may not use the node: see origins', 'see origins', 'web/client/http_call.js'),
+    ('a token is required', 'a token is required', 'web/client/http_call.js'),
+    (' without a token', 'without a token', 'web/client/http_call.js'),
+    ('the client may not ', 'may not', 'web/common/link_words.js'),
+    ('the token was revoked', 'token was revoked', 'web/common/link_words.js'),
+    ('the token has expired', 'token has expired', 'web/common/link_words.js'),
+    ('the key that signed the token is not in use any more', 'not in use any more', 'web/common/link_words.js'),
+    ('the document was deleted', 'was deleted', 'web/text/saving.js'),
+    ('the drawing is full: its size limit is ', 'the drawing is full', 'web/common/full_words.js'),
+    ("the node's store is full", "the node's store is full", 'web/common/full_words.js'),
+]
+
+
+class Row(NamedTuple):
+    code: str
+    kind: str
+    meaning: str
+    remedy: str
+
+
+def read(path: str) -> str:
+    with open(os.path.join(ROOT, path), encoding='utf-8') as file:
+        return file.read()
+
+
+def catalogue() -> list[Row]:
+    return [Row(*fields) for fields in re.findall(r'^  X\(([a-z_]+), (\w+), "([^"|]+)", "([^"|]+)"\)', read(CATALOGUE), re.M)]
+
+
+def page_of(rows: list[Row]) -> str:
+    text = INTRODUCTION
+    for kind, (title, lead) in SECTIONS.items():
+        text += f'\n## {title}\n\n{lead}\n\n| code | meaning | remedy |\n| --- | --- | --- |\n'
+        text += ''.join(f'| `{row.code}` | {row.meaning} | {row.remedy} |\n' for row in rows if row.kind == kind)
+    return text
+
+
+def dropped_codes(page: str, rows: list[Row]) -> set[str]:
+    return set(re.findall(r'^\| `(\w+)` \|', page, re.M)) - {row.code for row in rows}
+
+
+def openapi_examples(key: str) -> set[str]:
+    found = re.search(rf'^ +{key}:\n(?:.*\n)*? +examples: \[([^]]*)\]', read('docs/openapi.yaml'), re.M)
+    return set(re.findall(r'\w+', found.group(1))) if found else set()
+
+
+def sources() -> dict[str, str]:
+    return {path: read(path) for path in glob.glob('src/**/*.[ch]*', root_dir=ROOT, recursive=True)}
+
+
+class Catalogue(unittest.TestCase):
+    def test_each_row_is_complete_and_has_its_own_code(self) -> None:
+        rows = catalogue()
+        self.assertEqual(len({row.code for row in rows}), len(re.findall(r'^ +X\(', read(CATALOGUE), re.M)))
+        self.assertEqual({row.kind for row in rows}, set(SECTIONS))
+
+    def test_no_published_code_is_renamed_or_removed(self) -> None:
+        self.assertEqual(dropped_codes(read(PAGE), catalogue()), set(), 'scripts may rely on these codes')
+        self.assertEqual(dropped_codes(read(PAGE), catalogue()[1:]), {catalogue()[0].code}, 'the check must notice a missing row')
+
+    def test_the_manual_has_each_row(self) -> None:
+        self.assertEqual(read(PAGE), page_of(catalogue()), 'run: python3 tests/house/problems_test.py --write')
+
+    def test_openapi_names_codes_of_the_catalogue(self) -> None:
+        refusals = {row.code for row in catalogue() if row.kind == 'refusal'}
+        self.assertEqual(openapi_examples('problem'), refusals)
+        self.assertTrue(openapi_examples('ProblemCodes'))
+        self.assertLessEqual(openapi_examples('ProblemCodes'), {row.code for row in catalogue()} - refusals)
+
+    def test_a_node_reports_each_code(self) -> None:
+        code = ''.join(text for path, text in sources().items() if not path.startswith('src/cli/'))
+        reported = set(re.findall(r'(?:\{|\d, |status_, )\s*ProblemCode::(\w+),', code))
+        self.assertEqual({row.code for row in catalogue()} - reported, set())
+
+    def test_only_the_fallback_for_old_nodes_reads_sentences(self) -> None:
+        matching = re.compile(r'(?:starts_with|ends_with|\.r?find)\([^;"()]*"[ A-Za-z]*[A-Za-z] [A-Za-z]|(?:starts|ends)_with\(\w+\.message\(\)')
+        folders = ('src/cli/admin/', 'src/cli/backup/', 'src/cli/common/', 'src/cli/drawings/', 'src/core/', 'src/node/')
+        of_restic = 'src/cli/backup/generations.cpp'  # before 0.17, its exit code is always 1
+        readers = {path for path, text in sources().items() if path.startswith(folders) and matching.search(text)}
+        self.assertEqual(readers, {FALLBACK, of_restic})
+
+    def test_nodes_keep_the_words_that_browser_clients_look_for(self) -> None:
+        code = ''.join(text for path, text in sources().items() if not path.startswith('src/cli/'))
+        for text, words, client in WORDS_OF_CLIENTS:
+            self.assertTrue(f'"{text}"' in code and words in text, f'{client} needs the text "{text}"')
+            self.assertTrue(words in read(client), f'{client} no longer looks for "{words}"')
+
+
+if __name__ == '__main__':
+    if '--write' in sys.argv:
+        sys.argv.remove('--write')
+        # The page is the record of published codes, so it keeps one that the catalogue has lost, and the tests fail.
+        if not dropped_codes(read(PAGE), catalogue()):
+            with open(os.path.join(ROOT, PAGE), 'w', encoding='utf-8') as page_file:
+                page_file.write(page_of(catalogue()))
+    unittest.main()
