@@ -18,8 +18,8 @@ info:
     - **`HEAD`** works wherever `GET` does.
     - **`OPTIONS`** at any path answers a CORS preflight with 204, and any other request as `GET /readyz` does.
     - **A body** has a `Content-Length` or is chunked. It must not be compressed, partial or a form. JSON bodies may have any other `Content-Type`.
-    - **Unknown parameters and fields** are ignored. A few get 400, because ignoring them would mislead: `dry_run` on a write, or a filter on a
-      deletion. protocol.md lists them.
+    - **Unknown parameters and fields** are ignored. A few get 400, because ignoring them would mislead: `dry_run` on a write, a filter on a
+      deletion, or `offset` on a history. protocol.md lists them.
     - **Conditions.** A `GET` evaluates `If-None-Match` (304), and `If-Match` (412) if its answer has an `ETag`. A write with a condition that
       could forbid it gets 400 and changes nothing.
     - **Long answers** are compressed for clients that send `Accept-Encoding: gzip`.
@@ -64,11 +64,23 @@ paths:
       summary: Read a page of a drawing's strokes
       description: |
         Needs `read`. Without `cursor`, `since` and `last` the page starts at the first stroke. While `more` is true, ask again with the
-        page's `cursor`. A channel that nobody has drawn on has an empty history.
+        page's `cursor`. A channel that nobody has drawn on has an empty history. An invalid `last` or `removed` is ignored, and so is a
+        `last` beside `since`.
+
+        To scroll back, begin with `last` and `plain=1`. Then ask any node with `last` and the page's `before`, until that is null.
+        These pages have only the strokes to show, oldest first.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Since"}
         - {$ref: "#/components/parameters/Last"}
+        - name: before
+          in: query
+          description: The field `before` of the previous page. Needs `last`. Not together with `cursor`, `since` or `removed`.
+          schema: {type: string}
+        - name: plain
+          in: query
+          description: With 1, the page has only the newest strokes to show. Needs `last`. Not together with `cursor`, `since` or `removed`.
+          schema: {type: integer, enum: [0, 1], default: 0}
         - name: removed
           in: query
           description: With 1, removed strokes are included while the nodes keep them (`history_days`).
@@ -90,8 +102,18 @@ paths:
       tags: [drawings]
       summary: Publish a stroke
       description: |
-        Needs `write`. `client` and `op` make the call idempotent. After a 503 or a lost answer, send the same `client`, `op`, `data` and
-        `removes` again, with `retry`. Nodes compare `data` byte for byte.
+        Needs `write`. The body needs only `data`, and then each call stores a stroke. There are two ways to make the call idempotent, so
+        that it can be repeated at any node after a 503 or a lost answer:
+
+        - Send the header `Idempotency-Key`.
+        - Put `client` and `op` into the body, and add `retry` to a repetition.
+
+        A repetition must have the same `data` and `removes`. Nodes compare `data` byte for byte.
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: Any text that identifies this stroke within its channel and user, such as a UUID. Ignored beside `client` and `op`.
+          schema: {type: string}
       requestBody:
         required: true
         content:
@@ -112,7 +134,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409":
-          description: "`op_reused`: the client has used this op in this channel for other data."
+          description: "`op_reused`: this op or `Idempotency-Key` was used in this channel for other data."
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
@@ -158,6 +180,39 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /channels/{channel}/signals:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+    post:
+      operationId: sendSignal
+      tags: [drawings]
+      summary: Send a signal to a channel's current readers
+      description: Needs `write`. A signal is never stored, and may be lost.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewSignal"}
+      responses:
+        "202":
+          description: The node has accepted the signal. This does not say that anybody has received it.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/AcceptedSignal"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429":
+          description: This address has exceeded `limits.signal_per_s` at this node.
+          headers:
+            Retry-After: {$ref: "#/components/headers/RetryAfter"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /channels/{channel}/events:
     parameters:
       - {$ref: "#/components/parameters/Channel"}
@@ -173,6 +228,12 @@ paths:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Since"}
         - {$ref: "#/components/parameters/Last"}
+        - name: plain
+          in: query
+          description: |
+            With 1, each stroke to show is one unnamed event with only its data, and a string is not quoted. Stored strokes come in painting
+            order and without duplicates. All other events have a name. Treat the ids as opaque.
+          schema: {type: integer, enum: [0, 1], default: 0}
         - name: live
           in: query
           description: With 1, start with new strokes. Not together with `cursor`, `since` or `last`.
@@ -180,6 +241,10 @@ paths:
         - name: Last-Event-ID
           in: header
           description: The `id` of the last event received. It overrides the start that the query selects.
+          schema: {type: string}
+        - name: lastEventId
+          in: query
+          description: The same as the header `Last-Event-ID`, for polyfills of `EventSource`.
           schema: {type: string}
         - name: once
           in: query
@@ -218,6 +283,28 @@ paths:
   /channels/{channel}/files:
     parameters:
       - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: listFiles
+      tags: [drawings]
+      summary: List the files of a drawing
+      description: Needs `admin` on the drawing. Sorted by name, and with partly uploaded files.
+      parameters:
+        - name: after
+          in: query
+          description: From the page before.
+          schema: {$ref: "#/components/schemas/FileName"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200":
+          description: One page.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/FilePage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
     post:
       operationId: storeFile
       tags: [drawings]
@@ -246,7 +333,7 @@ paths:
       operationId: readFile
       tags: [drawings]
       summary: Read a file of a drawing
-      description: Needs `read`. A file never changes, and is deleted only with its drawing.
+      description: Needs `read`. A file never changes.
       responses:
         "200":
           description: The file, with the type that it was stored with.
@@ -281,6 +368,24 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "410": {$ref: "#/components/responses/Gone"}
         "413": {$ref: "#/components/responses/TooLarge"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+    delete:
+      operationId: removeFile
+      tags: [drawings]
+      summary: Remove a file permanently
+      description: Needs `write`, and a token without `inkmesh_keep_history`. The same bytes can be stored again.
+      responses:
+        "200":
+          description: The drawing has no such file any more, or never had it.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RemovedFile"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "507": {$ref: "#/components/responses/StorageFull"}
         default: {$ref: "#/components/responses/OtherError"}
@@ -336,6 +441,7 @@ paths:
         "410": {$ref: "#/components/responses/Gone"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
         default: {$ref: "#/components/responses/OtherError"}
     delete:
       operationId: deleteDocument
@@ -405,6 +511,10 @@ paths:
           in: query
           description: Only channels that begin with this text.
           schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{0,128}$"}
+        - name: order
+          in: query
+          description: One page with the largest drawings and documents instead, from 64 KiB on, and the largest first.
+          schema: {type: string, enum: [size]}
         - {$ref: "#/components/parameters/After"}
         - {$ref: "#/components/parameters/Limit"}
       responses:
@@ -1023,7 +1133,7 @@ components:
     Last:
       name: last
       in: query
-      description: Start at the newest so many strokes that are not removed. Not together with `since`. A `cursor` overrides it.
+      description: The number of newest strokes to start with, not counting removed ones. Not together with `since`. A `cursor` overrides it.
       schema: {type: integer, minimum: 0, maximum: 10000}
     After:
       name: after
@@ -1180,7 +1290,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     StorageFull:
-      description: The node's store is full.
+      description: The node's store is full or, if the error has `limit`, the drawing is.
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
@@ -1303,15 +1413,23 @@ components:
             [bad_message, bad_channel, bad_method, unauthorized, forbidden, not_found, op_reused, deleted, length_required, too_large,
              precondition_failed, upgrade_required, rate_limited, too_many_channels, unavailable, storage_full]
         message: {type: string, description: For people. It may change.}
+        problem:
+          type: string
+          description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
+          examples: [admin_address, listing_restricted, body_too_large, until_missing]
         retry_ms:
           $ref: "#/components/schemas/Count"
           description: How long to wait before the next try.
         channel: {type: string}
+        limit:
+          $ref: "#/components/schemas/Count"
+          description: With `storage_full`, the drawing's size limit in bytes.
 
     NewStroke:
       type: object
-      description: Has `data`, `removes` or both. With both, the stroke replaces those that it names.
-      required: [client, op]
+      description: |
+        Has `data`, `removes` or both. With both, the stroke replaces those that it names. `client` and `op` come together. Without them,
+        the node chooses both.
       properties:
         client:
           $ref: "#/components/schemas/Client"
@@ -1320,6 +1438,25 @@ components:
         data: {description: Any JSON value of up to 64 KiB and 64 levels. Readers get it byte for byte.}
         removes: {$ref: "#/components/schemas/Removes"}
         retry: {type: boolean, description: The stroke may have been sent before.}
+    NewSignal:
+      type: object
+      required: [data]
+      properties:
+        data: {description: Any JSON value of up to 64 KiB and 64 levels.}
+        client:
+          $ref: "#/components/schemas/Client"
+          description: The sender, as in a stroke. Without it, the node chooses a name.
+        key:
+          $ref: "#/components/schemas/Client"
+          description: Lets the signal replace queued ones with the same client, channel and key.
+        to:
+          $ref: "#/components/schemas/Client"
+          description: The full name of the only subscriber that gets the signal.
+    AcceptedSignal:
+      type: object
+      required: [channel]
+      properties:
+        channel: {$ref: "#/components/schemas/Channel"}
     Stroke:
       type: object
       description: A stroke, a removal, or a gap that stands for removed strokes. A gap has no `ts`, `client`, `op` and `data`.
@@ -1343,7 +1480,8 @@ components:
         duplicate: {type: boolean, description: Probably a second copy. Draw each pair of `client` and `op` once.}
     History:
       type: object
-      required: [strokes, cursor, more, complete, version]
+      description: Has `cursor` and `version`, unless the request had `before`.
+      required: [strokes, more, complete]
       properties:
         strokes: {type: array, items: {$ref: "#/components/schemas/Stroke"}}
         cursor: {$ref: "#/components/schemas/Cursor"}
@@ -1352,6 +1490,11 @@ components:
         version:
           $ref: "#/components/schemas/Version"
           description: On the last page, the version that the reader has now.
+        before:
+          type: [string, "null"]
+          description: |
+            Where the older strokes are, or null if there are none. Only null means the start, because a page can be shorter than `last`.
+            The first page of a request with `last` has this field, unless the request has `removed`.
     Ack:
       type: object
       required: [channel, origin, seq, ts, copies]
@@ -1388,6 +1531,33 @@ components:
       properties:
         file: {$ref: "#/components/schemas/FileName"}
 
+    RemovedFile:
+      type: object
+      required: [file, removed]
+      properties:
+        file: {$ref: "#/components/schemas/FileName"}
+        removed: {type: boolean, const: true}
+    FileEntry:
+      type: object
+      required: [file, size, ts]
+      properties:
+        file: {$ref: "#/components/schemas/FileName"}
+        size:
+          $ref: "#/components/schemas/Count"
+          description: The bytes that it counts towards the size of the drawing.
+        ts: {$ref: "#/components/schemas/Timestamp"}
+    FilePage:
+      type: object
+      required: [files, after, more, size, size_limit, complete]
+      properties:
+        files: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/FileEntry"}}
+        after: {type: [string, "null"], description: For the next page. Null on the last one.}
+        more: {type: boolean}
+        size:
+          $ref: "#/components/schemas/Count"
+          description: Bytes of the whole drawing.
+        size_limit: {type: [integer, "null"], format: int64, description: In bytes. Null if the drawing has none.}
+        complete: {type: boolean, description: False if nodes that did not answer may have more files for this page.}
     DrawingId:
       type: string
       description: The first 32 hex digits of the SHA-256 of the channel. Keep it, because a deletion has no other name.
@@ -1407,6 +1577,9 @@ components:
         ts:
           $ref: "#/components/schemas/Timestamp"
           description: Of the newest stroke.
+        size:
+          $ref: "#/components/schemas/Count"
+          description: Only in lists. Bytes of the whole drawing, with history and files, before compression.
     Deletion:
       type: object
       required: [id, deleted]
@@ -1515,6 +1688,7 @@ components:
           description: Must not end in `*`.
         right: {type: string, enum: [read, write]}
         reset: {type: boolean, description: First end all earlier links with this right to the drawing.}
+        keep_history: {type: boolean, description: The link can remove nothing permanently.}
       oneOf:
         - required: [channel]
         - required: [room]
@@ -1572,6 +1746,15 @@ components:
       properties:
         ready: {type: boolean}
         reasons: {type: array, items: {type: string}}
+        reason_codes:
+          $ref: "#/components/schemas/ProblemCodes"
+          description: One for each of `reasons`. Missing while the node is ready.
+    ProblemCodes:
+      type: array
+      description: Stable codes, in the order of their texts. docs/reference/problems.md lists them, and later releases may add more.
+      items:
+        type: string
+        examples: [starting, store_full, peer_down, disk_loss]
     Status:
       type: object
       description: The main fields. The others are for `inkmesh status` and the page `/mesh`.
@@ -1591,8 +1774,12 @@ components:
         version: {type: string, description: The release.}
         ready: {type: boolean}
         reasons: {type: array, items: {type: string}, description: As in `/readyz`.}
+        reason_codes: {$ref: "#/components/schemas/ProblemCodes"}
         problems: {type: array, items: {type: string}, description: "What is wrong, what it means for users, and what to do."}
+        problem_codes: {$ref: "#/components/schemas/ProblemCodes"}
+        problem_peers: {type: array, items: {type: string}, description: "For each problem, the id of the other node that it is about, or an empty string."}
         notes: {type: array, items: {type: string}}
+        note_codes: {$ref: "#/components/schemas/ProblemCodes"}
         replicas: {$ref: "#/components/schemas/Count"}
         ack: {$ref: "#/components/schemas/Count"}
         full: {type: boolean}
@@ -1646,6 +1833,7 @@ components:
         waiting:
           $ref: "#/components/schemas/Count"
           description: Damaged strokes that wait for a copy from another node.
+        partial: {type: boolean, description: More strokes may be damaged than `waiting` counts. The node scrubs again by itself.}
         lost:
           $ref: "#/components/schemas/Count"
           description: Strokes of which no node has a copy.

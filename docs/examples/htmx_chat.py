@@ -1,0 +1,70 @@
+#!/usr/bin/env python3
+"""The back end of htmx_chat.html: INKMESH_TOKEN=... htmx_chat.py CLUSTER_URL PORT. docs/apps/htmx.md explains it.
+
+Run it in a folder where `npm install htmx.org@2 htmx-ext-sse` has put its packages.
+"""
+
+import html
+import json
+import os
+import sys
+import time
+import uuid
+from http.client import HTTPException
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from urllib.parse import parse_qs
+from urllib.request import Request, urlopen
+
+CLUSTER, PORT, TOKEN = sys.argv[1], int(sys.argv[2]), os.environ["INKMESH_TOKEN"]
+PAGE = Path(__file__).with_suffix(".html").read_bytes().replace(b"http://127.0.0.1:8081", CLUSTER.encode())
+FILES = {
+    "/": ("text/html", PAGE),
+    "/htmx.js": ("text/javascript", Path("node_modules/htmx.org/dist/htmx.min.js").read_bytes()),
+    "/sse.js": ("text/javascript", Path("node_modules/htmx-ext-sse/sse.js").read_bytes()),
+}
+
+
+def publish(text: str) -> bool:
+    """Publishes a message as HTML. Returns False if the cluster refuses it, or is unavailable for a minute."""
+    key = uuid.uuid4().hex
+    # html.escape() keeps the text from becoming markup. With an id and hx-preserve, a page shows a repeated message once.
+    item = f'<li id="m{key}" hx-preserve>{html.escape(text)}</li>'
+    request = Request(f"{CLUSTER}/channels/html_chat/strokes", json.dumps({"data": item}).encode(),
+                      {"Authorization": f"Bearer {TOKEN}", "Idempotency-Key": key})
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        try:
+            with urlopen(request, timeout=12):
+                return True
+        except (OSError, HTTPException) as error:
+            print(error, file=sys.stderr)
+            if getattr(error, "code", 503) not in (429, 502, 503, 504):
+                break
+        time.sleep(0.5)
+    return False
+
+
+class Chat(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        if self.path not in FILES:
+            return self.send_error(404)
+        content_type, content = FILES[self.path]
+        self.send_response(200)
+        self.send_header("Content-Type", content_type)
+        self.end_headers()
+        self.wfile.write(content)
+
+    def do_POST(self) -> None:
+        length = self.headers.get("Content-Length", "")
+        if not length.isdecimal() or int(length) > 20_000:
+            return self.send_error(413)
+        form = parse_qs(self.rfile.read(int(length)).decode(errors="replace"))
+        if self.path != "/" or "text" not in form:
+            return self.send_error(400)
+        if not publish(form["text"][0]):
+            return self.send_error(503)  # htmx leaves the text in the form
+        self.do_GET()  # htmx takes the empty form from the page
+
+
+ThreadingHTTPServer(("127.0.0.1", PORT), Chat).serve_forever()
