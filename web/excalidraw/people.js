@@ -174,9 +174,10 @@ export class People {
     this.#isStale = false;
     const collaborators = new Map();
     const { list } = this;
+    const users = new Map(this.#editor.subscription.present.map(({ client, user }) => [client, user]));
     for (const { client, id, name, color, isSelf } of list.length > 1 ? list : []) {
       const { pointer, tool = 'pointer', button = 'up', selected } = this.#signals.get(client) ?? {};
-      const shown = colorOf({ name, color });
+      const shown = colorOf({ name, color, user: users.get(client) });
       collaborators.set(client, {
         id,
         socketId: client,

@@ -1,18 +1,29 @@
-/** White letters can be read on each. */
+/** Around the colour wheel. White letters can be read on each. */
 const COLORS = '#c2255c #9c36b5 #6741d9 #3b5bdb #1971c2 #0b7285 #087f5b #2b7a34 #5c740d #a85a00 #c2410c #c92a2a'.split(
   ' ',
 );
+/** Other shades of the same hues, only for people who have signed in. */
+const RESERVED =
+  '#a3386b #843f9c #5b4bb0 #3f56ad #2a6496 #256b73 #2a6e57 #3f6e3a #62692a #8a5f24 #9e4f2c #a33d3d'.split(' ');
+
+/** @param {unknown} text */
+function hashOf(text) {
+  let hash = 0;
+  for (const letter of typeof text === 'string' ? text : '') hash = (hash * 67 + letter.codePointAt(0)) % 65_521;
+  return hash;
+}
 
 /**
- * A person's colour on all pages: the one that a token or a program has given, else one that follows from the name. So the history
- * knows it, although strokes have only names.
+ * A person's colour on all pages: the one that a token or a program has given, else one that follows from name and user. So the history
+ * knows it, although strokes have no colours. No guest gets a colour that is derived for a user, and a guest of the same name is at least
+ * a third of the colour wheel away.
  *
- * @param {{name?: unknown, color?: unknown}} person
+ * @param {{name?: unknown, color?: unknown, user?: unknown}} person `user` must come from a node.
  * @returns {string} `#rrggbb`
  */
-export function colorOf({ name, color }) {
-  if (typeof color === 'string' && /^#[0-9a-f]{6}$/i.test(color)) return color;
-  let hash = 0;
-  for (const letter of typeof name === 'string' ? name : '') hash = (hash * 67 + letter.codePointAt(0)) % 65_521;
-  return COLORS[hash % COLORS.length];
+export function colorOf({ name, color, user }) {
+  const isGiven = typeof color === 'string' && /^#[0-9a-f]{6}$/i.test(color);
+  if (isGiven && (user || !RESERVED.includes(color.toLowerCase()))) return color;
+  if (!user) return COLORS[hashOf(name) % COLORS.length];
+  return RESERVED[(hashOf(name) + 4 + (hashOf(user) % 5)) % RESERVED.length];
 }

@@ -34,6 +34,8 @@ const GONE_MS = 3_000; // how long a removal waits for its announcement, for whi
  * @property {Iterable<HTMLElement>} today The page's own elements. Nobody can reach them while the history is open.
  * @property {Parameters<typeof readSteps>[1]} [kindOf]
  * @property {(stroke: import('./timeline.js').Stroke) => void} [prepare] As for Timeline.
+ * @property {boolean} [hasParts] False leaves out "Select", "Bring this back" and "Remove for good".
+ * @property {(step: import('./steps.js').Step) => string} [describe] What a step has changed. By default, it counts shapes.
  */
 
 /** The history of a drawing over the page: an old picture, and the bar with the time line below it. Today's drawing stays as it is. */
@@ -54,7 +56,8 @@ export class HistoryPage {
   #isRead = false;
   #isPainting = false;
   #isStale = false;
-  #isBringingBack = false;
+  #isComplete = false;
+  #isWorking = false;
   #news;
   #end = new AbortController();
 
@@ -62,7 +65,7 @@ export class HistoryPage {
    * @param {PageOptions} options
    * @param {KindOptions} kind
    */
-  constructor(options, { today, kindOf, prepare }) {
+  constructor(options, { today, kindOf, prepare, hasParts, describe }) {
     const { title, texts, language, readOnly, credential, makeRoom } = options;
     // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
     const { owner, claims } = credential;
@@ -71,14 +74,16 @@ export class HistoryPage {
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
     const personColor = (person) => this.colorOf(person);
-    this.panel = new Panel({ title, texts, language, colorOf: personColor, readOnly, mayRemove, makeRoom });
+    const buttons = { readOnly, mayRemove, makeRoom, hasParts };
+    this.panel = new Panel({ title, texts, language, colorOf: personColor, describe, ...buttons });
     this.#page = element('div', { className: 'history' }, this.panel.heading, this.picture, this.panel.element);
     this.#page.setAttribute('role', 'dialog');
     this.#page.setAttribute('aria-modal', 'true');
     this.#page.setAttribute('aria-label', texts.history);
     this.panel.on('step', () => this.paint());
     this.panel.on('select', (isSelecting) => this.select(isSelecting));
-    this.panel.on('back', () => this.#bringBack());
+    this.panel.on('back', () => this.#work(() => this.bringBack()));
+    this.panel.on('restore', () => this.#work(() => this.#restore()));
     this.panel.on('remove', () => this.removeForGood());
     this.panel.on('close', () => this.close());
     this.ends.push(watchTheme(() => this.#update())); // canvases do not follow the styles
@@ -101,6 +106,15 @@ export class HistoryPage {
 
   /** Brings the selected parts back, or everything. @returns {void | Promise<void>} */
   bringBack() {}
+
+  /**
+   * "Back to how it was": makes today's drawing equal to the one that is shown, and closes the history. It is called only while the page is
+   * connected and the history is complete.
+   *
+   * @param {number} _ts As for show().
+   * @returns {void | Promise<void>}
+   */
+  restore(_ts) {}
 
   /** Deletes the selected parts, also from the history. */
   removeForGood() {}
@@ -149,7 +163,7 @@ export class HistoryPage {
         onProgress: (part) => (this.panel.progress = 0.95 * part), // what follows takes a moment, too
         signal: this.#end.signal,
       });
-      this.#isRead = true;
+      [this.#isRead, this.#isComplete] = [true, complete];
       this.panel.note = !complete ? texts.historyIncomplete : this.timeline.forgotten > 0 ? texts.historyForgotten : '';
       this.#update();
       this.panel.focus();
@@ -171,8 +185,8 @@ export class HistoryPage {
   /** @param {import('./steps.js').Person} person */
   colorOf({ client, user, name }) {
     const { present } = this.options.subscription;
-    const isSame = (other) => (user ? other.user === user : name ? other.name === name : other.client === client);
-    return colorOf(present.find(isSame) ?? { name });
+    const isSame = (other) => other.user === user && (user || (name ? other.name === name : other.client === client));
+    return colorOf(present.find(isSame) ?? { name, user });
   }
 
   /**
@@ -198,18 +212,26 @@ export class HistoryPage {
     return chosen < this.#steps.length - 1 ? this.#steps[chosen].ts : Infinity;
   }
 
-  /** Thousands of shapes need seconds in which the page cannot paint. So it says first that it works. */
-  async #bringBack() {
-    if (this.#isBringingBack) return;
-    this.#isBringingBack = true;
+  /** Thousands of shapes need seconds in which the page cannot paint. So it says first that it works. @param {() => unknown} action */
+  async #work(action) {
+    if (this.#isWorking) return;
+    this.#isWorking = true;
+    this.panel.pause();
     this.panel.progress = undefined;
     await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
     try {
-      if (!this.isClosed) await this.bringBack();
+      if (!this.isClosed) await action();
     } finally {
       this.panel.progress = 1;
-      this.#isBringingBack = false;
+      this.#isWorking = false;
     }
+  }
+
+  async #restore() {
+    const { subscription, texts } = this.options;
+    if (subscription.state !== 'live') this.panel.hint = texts.linkOffline;
+    else if (!this.#isComplete) this.panel.hint = texts.historyIncomplete;
+    else await this.restore(this.ts);
   }
 
   #update() {

@@ -16,6 +16,7 @@ const SPEEDS = [0.5, 1, 2, 4];
  *   - `step`(i): another step is chosen.
  *   - `select`(isSelecting): dragging selects, or moves the drawing.
  *   - `back`(): "Bring this back".
+ *   - `restore`(): "Back to how it was".
  *   - `remove`(): "Remove for good".
  *   - `close`().
  */
@@ -28,6 +29,8 @@ export class Panel extends Emitter {
   #line;
   #playing;
   #note = '';
+  #describe;
+  #title = element('bdi');
 
   /**
    * @param {object} options
@@ -38,9 +41,13 @@ export class Panel extends Emitter {
    * @param {boolean} options.readOnly The person may only look.
    * @param {boolean} [options.mayRemove] Whether to offer "Remove for good".
    * @param {() => unknown} [options.makeRoom] What "Make room" does. Without it, there is no such button.
+   * @param {boolean} [options.hasParts] Whether parts can be selected, brought back and removed.
+   * @param {(step: import('./steps.js').Step) => string} [options.describe] What a step has changed. By default, it counts shapes.
    */
-  constructor({ title, texts, language, colorOf, readOnly, mayRemove = true, makeRoom }) {
+  constructor({ title, texts, language, colorOf, readOnly, mayRemove = true, makeRoom, hasParts = true, describe }) {
     super();
+    this.title = title;
+    this.#describe = describe ?? ((step) => countsInWords(step, texts));
     this.#texts = texts;
     this.#format = formatsOf(language);
     const button = (name, text, event, icon) => {
@@ -66,6 +73,7 @@ export class Panel extends Emitter {
       slider,
       select,
       back: button('back', texts.bringBack, 'back'),
+      restore: button('restore', texts.backToThen, 'restore'),
       remove: button('remove', texts.removeForGood, 'remove'),
       when: element('strong'),
       what: element('span', { className: 'history-what' }),
@@ -74,10 +82,11 @@ export class Panel extends Emitter {
       question: element('div', { className: 'history-question', hidden: true }),
       progress: element('progress', { max: 1 }),
     };
-    const { back, remove, when, what, note, people, question, progress } = this.#parts;
+    const { back, restore, remove, when, what, note, people, question, progress } = this.#parts;
     this.#line = new TimeLine(colorOf, this.#format);
-    const changes = readOnly ? [] : [select, ...(mayRemove ? [remove] : []), back];
-    const heading = element('h2', {}, texts.history, ' ', element('bdi', {}, title));
+    const ofParts = hasParts ? [select, ...(mayRemove ? [remove] : []), back] : [];
+    const changes = readOnly ? [] : [...ofParts, restore];
+    const heading = element('h2', {}, texts.history, ' ', this.#title);
     /** The bar above the drawing. */
     this.heading = element('div', { className: 'history-heading' }, iconOf('history'), heading);
     if (makeRoom) this.heading.append(element('button', { className: 'control', onclick: makeRoom }, texts.makeRoom));
@@ -108,6 +117,11 @@ export class Panel extends Emitter {
   /** The number of the chosen step. */
   get chosen() {
     return this.#parts.slider.valueAsNumber;
+  }
+
+  /** @param {string} title That of the time that is shown. */
+  set title(title) {
+    this.#title.textContent = title;
   }
 
   /** Arrow keys move the slider. */
@@ -160,7 +174,8 @@ export class Panel extends Emitter {
 
   /** @param {number} shapes How many are selected. */
   set selected(shapes) {
-    const { remove, back } = this.#parts;
+    const { remove, back, restore } = this.#parts;
+    restore.hidden = shapes > 0; // it would seem to apply to the selection
     remove.hidden = shapes === 0;
     back.textContent = shapes > 0 ? `${this.#texts.bringBack} (${shapes})` : this.#texts.bringBack;
     back.setAttribute('aria-label', back.textContent);
@@ -246,24 +261,18 @@ export class Panel extends Emitter {
   }
 
   #showStep() {
-    const { slider, when, what, back } = this.#parts;
+    const { slider, when, what, back, restore } = this.#parts;
     const step = this.#steps[this.chosen];
     // Today, only what the last step has deleted can come back.
     back.classList.toggle('offered', this.chosen < this.#steps.length - 1 || step?.counts.removed > 0);
+    restore.disabled = this.chosen >= this.#steps.length - 1;
     slider.disabled = this.#steps.length < 2;
     this.#line.mark(this.chosen);
     when.textContent = step ? this.#format.time(step.ts) : '';
-    what.textContent = step ? this.#describe(step) : '';
+    what.textContent = step ? [nameOf(step.person, this.#texts), this.#describe(step)].filter(Boolean).join(': ') : '';
     const ago = step ? this.#format.ago(step.ts) : '';
     if (ago) when.append(element('small', { textContent: ` ${ago}` }));
     slider.setAttribute('aria-valuetext', `${when.textContent}, ${what.textContent}`);
-  }
-
-  /** "Ann: 3 shapes added, 1 shape deleted" */
-  #describe({ person, counts }) {
-    const texts = { drawn: this.#texts.countNew, changed: this.#texts.countChanged, removed: this.#texts.countDeleted };
-    const parts = Object.entries(texts).filter(([kind]) => counts[kind] > 0);
-    return `${nameOf(person, this.#texts)}: ${parts.map(([kind, text]) => count(text, counts[kind])).join(', ')}`;
   }
 
   /** A person's name. Pressed, it shows only this person's changes on the time line. */
@@ -288,6 +297,12 @@ export class Panel extends Emitter {
 
 /** @param {import('./steps.js').Person} person */
 export const nameOf = ({ name }, texts) => name ?? texts.someone;
+
+/** "3 shapes added, 1 shape deleted" */
+function countsInWords({ counts }, { countNew, countChanged, countDeleted }) {
+  const texts = Object.entries({ drawn: countNew, changed: countChanged, removed: countDeleted });
+  return texts.flatMap(([kind, text]) => (counts[kind] > 0 ? count(text, counts[kind]) : [])).join(', ');
+}
 
 const US_PER = { day: 86_400e6, hour: 3_600e6, minute: 60e6 };
 
