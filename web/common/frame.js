@@ -15,8 +15,10 @@ import { whyRefused } from './link_words.js';
 import { ownLook, renameSelf } from './look.js';
 import { describe } from './mark.js';
 import { keepForOffline } from './offline.js';
+import { followPens } from './pens.js';
+import { PensSwitch } from './pens_switch.js';
 import { PeoplePanel } from './people_panel.js';
-import { currentPerson, isSignedOut, watchPerson } from './session.js';
+import { currentPerson, isSignedOut, ownerOf, watchPerson } from './session.js';
 import { SharePanel } from './share_panel.js';
 import { language } from './texts.js';
 import './theme.js';
@@ -32,6 +34,8 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[title: string]} rename The person wants another title. Call showTitle() with it.
  * @property {[look: {name: string, color: string}]} look The person has another name.
  * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
+ * @property {[isDown: boolean]} pens The person has used the switch "Pens down". Call showPens() with its state.
+ * @property {[isWatching: boolean]} watching `isWatching` has changed.
  * @property {[]} done The editor should take the focus.
  * @property {[]} access `links.access` has arrived.
  * @property {[]} reconnect There is a new token in place of the refused one.
@@ -47,12 +51,17 @@ export class Frame {
   look;
   /** Empty if there is none. */
   title = '';
+  /** The pens are down for this person. The editor takes no input, but still saves what waits. */
+  isWatching = false;
   credential;
   links;
   gate;
   /** The data of this person's strokes that no node has stored. follow() sets it. @type {() => unknown[]} */
   unsaved = () => [];
   #texts;
+  #pens;
+  #arePensDown = false;
+  #hasOwner;
   #fullPanel;
   /** Why the changes that wait have found no room. @type {import('./full_words.js').Full | undefined} */
   #full;
@@ -114,6 +123,9 @@ export class Frame {
     });
     this.#fullPanel = new FullPanel(texts, { download: () => this.#download(), makeRoom: () => this.makeRoom() });
     this.header.actions.before(this.#fullPanel.button, this.#fullPanel.panel);
+    this.#hasOwner = ownerOf(name) !== undefined;
+    this.#pens = new PensSwitch(texts, (isDown) => this.#events.emit('pens', isDown));
+    this.header.actions.before(this.#pens.button, this.#pens.notice);
     this.header.home.addEventListener('click', (event) => this.#leave(event));
     this.showState({ connection: 'opening', waiting: 0, readOnly: true });
     void this.visit.before.then(() => this.showState(...this.#shown));
@@ -147,11 +159,11 @@ export class Frame {
 
   /** Asks the page to store another title. @param {string} title */
   rename(title) {
-    this.#events.emit('rename', cleanTitle(title));
+    if (!this.isWatching) this.#events.emit('rename', cleanTitle(title));
   }
 
   /**
-   * @param {import('./mark.js').PageState} state
+   * @param {import('./mark.js').PageState} state Its `readOnly` says what nodes allow, regardless of `isWatching`.
    * @param {Error} [error] Why the drawing cannot be opened.
    */
   showState(state, error) {
@@ -175,16 +187,36 @@ export class Frame {
       mark.advice = mark.detail = this.#texts.overHttp;
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
       mark.advice = mark.detail = this.#texts.storageFailed;
+    const wasWatching = this.isWatching;
+    this.isWatching = this.#arePensDown && !this.links.mayAdminister;
+    const isWatching = this.isWatching && !isShut;
+    if (isWatching && mark.advice === this.#texts.goOn) mark.advice = mark.detail = '';
+    this.#pens.show({ isDown: this.#arePensDown, maySwitch: this.#maySwitchPens && !isShut, isWatching });
     const person = { mayMakeRoom: this.makeRoom !== undefined, isText: this.#isText };
     const full = this.#full && !isShut ? fullInWords(this.#full, person, this.#texts, language) : undefined;
     this.#fullPanel.show(full);
     if (full) mark.detail ??= full.why;
-    this.header.showState(mark, { isShut, isLive, readOnly });
+    this.header.showState(mark, { isShut, isLive, readOnly: readOnly || isWatching });
     if (connection === 'deleted') this.visit.deleted();
     else if (isShut) this.visit.refused();
     else if (isLive) this.visit.opened(!readOnly);
     this.#showGate(state);
     if (connection === 'refused' && before !== 'refused') void this.#recover();
+    if (this.isWatching !== wasWatching) this.#events.emit('watching', this.isWatching);
+  }
+
+  /** @param {boolean} isDown As the drawing has stored it. */
+  showPens(isDown) {
+    if (isDown === this.#arePensDown) return;
+    this.#arePensDown = isDown;
+    this.showState(...this.#shown);
+  }
+
+  /** Where everybody administers the drawing, nobody would have to watch. On a drawing with an owner, only strokes with a user count. */
+  get #maySwitchPens() {
+    const { credential, links } = this;
+    const counts = !this.#hasOwner || credential.user !== undefined;
+    return links.mayAdminister && !links.isEverybodyAdmin && counts && !this.#shown[0].readOnly;
   }
 
   /** Opens the dialog "Make room". Undefined unless this person may use it. @returns {(() => Promise<boolean>) | undefined} */
@@ -289,7 +321,7 @@ export class Frame {
   }
 
   /**
-   * Shows the title and the people of a board or pad, and notes when it changes, until its client is closed.
+   * Shows the title, the pens and the people of a board or pad, and notes when it changes, until its client is closed.
    *
    * @param {import('../client/editor.js').Editor} drawing
    */
@@ -301,11 +333,13 @@ export class Frame {
       title.rename(wanted);
       showTitle();
     });
-    drawing.on('changed', showTitle);
-    subscription.on('live', showTitle);
-    client.on('ack', showTitle);
-    client.on('refused', showTitle);
-    showTitle();
+    title.watch(showTitle);
+    const switchPens = followPens(drawing, {
+      hasOwner: this.#hasOwner,
+      maySwitch: () => this.#maySwitchPens,
+      show: (isDown) => this.showPens(isDown),
+    });
+    this.on('pens', switchPens);
 
     // A shape that is being dragged counts as waiting, but not for a node.
     const noteGesture = (/** @type {PointerEvent} */ { buttons }) => {

@@ -53,10 +53,14 @@ export class LinkSource {
     return this.access.sign_in !== 'off' && (owner !== undefined || this.#credential.allows(['admin']));
   }
 
+  get isEverybodyAdmin() {
+    return this.hasNoAuth || this.#anonymous === 'admin';
+  }
+
   /** Whether this person has the right `admin` on the drawing, and may remove things permanently. */
   get mayAdminister() {
     const credential = this.#credential;
-    const isAdmin = credential.allows(['admin']) || this.hasNoAuth || this.#anonymous === 'admin';
+    const isAdmin = credential.allows(['admin']) || this.isEverybodyAdmin;
     return Boolean(credential.owner) || (isAdmin && !keepsHistory(credential.claims));
   }
 

@@ -3,6 +3,7 @@ import { element } from './dom.js';
 import { colorOf, initials, isLight, isMadeUp } from './look.js';
 import { count } from './mark.js';
 import { Popup } from './popup.js';
+import { signedInMark } from './signed_in_mark.js';
 
 const AVATARS_MAX = 3;
 
@@ -11,6 +12,7 @@ const AVATARS_MAX = 3;
  * @property {string} client
  * @property {unknown} [name]
  * @property {unknown} [color]
+ * @property {string} [user] Set by a node, for somebody who has signed in.
  * @property {boolean} isSelf
  */
 
@@ -64,7 +66,8 @@ export class PeoplePanel {
    * @param {number} [total] With those who are not listed.
    */
   show(present, total = present.length) {
-    const people = [...present].sort((a, b) => Number(b.isSelf) - Number(a.isSelf));
+    const rankOf = (/** @type {Person} */ { user, isSelf }) => (user ? 2 : 0) + Number(isSelf);
+    const people = [...present].sort((a, b) => rankOf(b) - rankOf(a));
     const rest = (/** @type {number} */ shown) => (total > shown ? [avatarWith(`+${total - shown}`)] : []);
     const few = people.slice(0, total > AVATARS_MAX ? AVATARS_MAX - 1 : AVATARS_MAX);
     this.button.replaceChildren(...few.map((person) => this.#avatarOf(person)), ...rest(few.length));
@@ -94,14 +97,17 @@ export class PeoplePanel {
     const avatar = Object.assign(avatarWith(initials(title)), { title });
     avatar.style.setProperty('--person', colorOf(person));
     if (isLight(colorOf(person))) avatar.style.color = '#000'; // a token may choose any colour
+    avatar.classList.toggle('own', person.isSelf);
+    if (person.user) avatar.append(signedInMark(this.#texts));
     return avatar;
   }
 
   /** @param {Person} person */
   #rowOf(person) {
     const content = [this.#avatarOf(person), element('bdi', {}, this.#nameOf(person))];
-    if (person.isSelf)
-      return element('div', { className: 'person' }, ...content, element('small', {}, this.#texts.you));
+    if (person.isSelf) content.push(element('small', {}, this.#texts.you));
+    if (person.user) content.push(signedInMark(this.#texts));
+    if (person.isSelf) return element('div', { className: 'person' }, ...content);
     const onclick = () => {
       this.#popup.close();
       this.#goTo(person);
