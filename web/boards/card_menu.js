@@ -3,24 +3,23 @@ import { belongsTo } from '../common/address.js';
 import { callNodes } from '../common/calls.js';
 import { icon } from '../common/dom.js';
 import { readToken } from '../common/token.js';
-import { headingOf, withName } from './cards.js';
+import { headingOf } from './cards.js';
 import { askTitle, confirmAction, openMenu, withProgress } from './dialog.js';
+import { duplicateEntry, editorOf } from './duplicate.js';
 import {
   allEntries,
   changeEntries,
   changeEntry,
   currentUser,
   entryOf,
-  keepThumbnail,
   noteDeleted,
   placesOfDrawing,
-  removeEntry,
-  thumbnailOf,
   withPin,
   withTitle,
 } from './entries.js';
+import { forgetDrawing } from './forget.js';
 import { ownIcon } from './icons.js';
-import { pathOf } from './links.js';
+import { isSharedLink, pathOf } from './links.js';
 import { findUnsaved, removeCopies } from './local_copies.js';
 
 /**
@@ -31,9 +30,6 @@ import { findUnsaved, removeCopies } from './local_copies.js';
  * @property {string} [user] Whose entries have it. Undefined in the list of the cluster.
  * @property {(entry?: Entry) => void} [changed] It has another title, or was deleted.
  */
-
-/** @param {Entry} entry */
-const editorOf = ({ kind }) => (kind === 'text' ? import('./edit_text.js') : import('./edit_drawing.js'));
 
 /** The page shows the entries of the person, and those of people who were not signed in. */
 const shownUsers = () => [...new Set([currentUser(), ''])];
@@ -81,9 +77,10 @@ export class CardMenu {
       choose: () => void this.#run(card, action, failure),
     });
     const mayDuplicate = isReadable && allows('read') && this.#rights.newPlace(entry.kind).isAllowed;
+    const duplicate = () => duplicateEntry(texts, this.#rights, entry, user);
     return [
       isReadable && allows('write') && item(texts.rename, icon('pad'), () => this.#rename(card)),
-      mayDuplicate && item(texts.duplicate, icon('copy'), () => this.#duplicate(card), texts.duplicateFailed),
+      mayDuplicate && item(texts.duplicate, icon('copy'), duplicate, texts.duplicateFailed),
       user !== undefined && item(entry.isPinned ? texts.unpin : texts.pin, icon('pin'), () => this.#pin(card)),
       user !== undefined && !belongsTo(entry, user) && item(texts.forget, icon('close'), () => this.#forget(card)),
       allows('admin') && { ...item(texts.delete, ownIcon('delete'), () => this.#delete(card)), isDanger: true },
@@ -125,40 +122,6 @@ export class CardMenu {
   }
 
   /** @param {Card} card */
-  async #duplicate({ entry, user: source }) {
-    const texts = this.#texts;
-    const user = currentUser();
-    const warnings = (await findUnsaved())(entry) ? [texts.duplicateUnsaved] : [];
-    const question = { action: texts.duplicate, text: texts.duplicateQuestion, warnings };
-    const title = await askTitle(texts, question, withName(texts.copyOf, headingOf(entry, texts)));
-    if (title === undefined) return;
-    const { kind, name, token, stay } = this.#rights.newPlace(entry.kind);
-    const copy = {
-      kind,
-      name,
-      token,
-      stay,
-      mayWrite: true,
-      words: entry.words,
-      addedAt: Date.now(),
-      changedAt: Date.now(),
-    };
-    await withProgress(texts, texts.duplicate, async (progress) => {
-      const [from, to] = [await this.#withToken(entry, 'read'), await this.#withToken(copy, 'write')];
-      try {
-        const key = await (await editorOf(entry)).duplicate(from, to, title, progress);
-        // Before the dialog closes and lets her leave the page: the entry has the only copy of the key.
-        await changeEntry(copy, () => withTitle({ ...copy, key }, title), user);
-      } catch (error) {
-        // Without the right to delete it, the part stays on the nodes, in nobody's list.
-        this.#deleteOnNodes(copy).catch((failure) => console.warn('inkmesh: a partial copy stays:', failure));
-        throw error;
-      }
-    });
-    await keepThumbnail(copy, await thumbnailOf(entry, source), user);
-  }
-
-  /** @param {Card} card */
   #pin({ entry, user }) {
     return changeEntry(entry, (now) => now && withPin(now, !entry.isPinned), user);
   }
@@ -168,11 +131,13 @@ export class CardMenu {
     const texts = this.#texts;
     const now = await entryOf(entry, user);
     if (!now) return;
-    const warnings = [(await findUnsaved())(now) && texts.forgetUnsaved, now.key && texts.forgetKey].filter(Boolean);
-    const question = { action: texts.forget, subject: headingOf(now, texts), text: texts.forgetQuestion, warnings };
+    const isListed = Boolean(user && now.linkedAt) && isSharedLink(now.token);
+    const losesKey = now.key || (isListed && now.kind === 'encrypted'); // maybe on another device
+    const warnings = [(await findUnsaved())(now) && texts.forgetUnsaved, losesKey && texts.forgetKey].filter(Boolean);
+    const text = isListed ? texts.forgetEverywhere : texts.forgetQuestion;
+    const question = { action: texts.forget, subject: headingOf(now, texts), text, warnings };
     if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
-    await removeCopies([now]);
-    await removeEntry(now, user);
+    await forgetDrawing(now);
     // The way here has put the token into this page's address.
     const isLastUse = now.token && !(await allEntries(user)).some(({ token }) => token === now.token);
     if (isLastUse && readToken(location.hash) === now.token) location.replace('#');
@@ -186,13 +151,8 @@ export class CardMenu {
     const text = [texts.deleteQuestion, ...both, texts.copiesStay, texts.titleStays].join(' ');
     const question = { action: texts.delete, subject: headingOf(entry, texts), text, warnings: [] };
     if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
-    await this.#deleteOnNodes(entry);
-    await this.#removeDeleted(card);
-  }
-
-  /** @param {Entry} entry */
-  async #deleteOnNodes(entry) {
     await callNodes('DELETE', pathOf(entry), { token: await this.#rights.tokenFor(entry, 'admin') });
+    await this.#removeDeleted(card);
   }
 
   /** @param {Card} card */

@@ -49,6 +49,7 @@ export async function duplicate(from, to, title, { signal, report }) {
   if (answer.headers.get('inkmesh-complete') === 'false')
     throw new InkmeshError('unavailable', 'parts of the text are on nodes that do not answer');
   const doc = await documentIn(answer);
+  doc.getMap('inkmesh').clear(); // the original's settings, such as pens down
   doc.getMap('inkmesh').set('title', title);
   doc.getMap('inkmesh').set('changedAt', Date.now());
   report(0.5);

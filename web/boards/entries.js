@@ -1,6 +1,6 @@
 // The boards, pads and texts that this browser has opened, in IndexedDB. Each person who signs in has databases of her own, so nobody
 // is shown another's entries. The parameter `user` selects them: her prefix, or '' for people who are not signed in.
-import { clear, createStore, del, delMany, get, getMany, promisifyRequest, setMany, values } from 'idb-keyval';
+import { clear, createStore, del, delMany, get, getMany, promisifyRequest, set, setMany, values } from 'idb-keyval';
 import { belongsTo } from '../common/address.js';
 import { currentPerson } from '../common/session.js';
 
@@ -20,7 +20,9 @@ import { currentPerson } from '../common/session.js';
  * @property {boolean} [isPinned]
  * @property {number} [titledAt] When the title was set. With `pinnedAt`, it decides between devices, see list_merge.js.
  * @property {number} [pinnedAt]
- * @property {number} [deletedAt] The entry is a tombstone, which is kept until its owner's list has it too.
+ * @property {number} [linkedAt] When a node last accepted the token. It puts somebody else's drawing into a person's list.
+ * @property {number} [deletedAt] The entry is a tombstone, which is kept until the person's list has it too. Somebody else's drawing
+ *     may only have been forgotten.
  * @property {Record<string, boolean>} [unsaved] For each copy of a text, by textDatabase(): it has edits that no node has confirmed.
  *
  * @typedef {Place & Facts & {addedAt: number}} Entry
@@ -65,6 +67,9 @@ export const allEntries = async (user = currentUser()) => (await allRecords(user
 /** @param {Place} place @returns {Promise<Entry | undefined>} */
 export const entryOf = async (place, user = currentUser()) => get(idOf(place), storesOf(user).entries);
 
+/** @param {Place} place @param {string} user */
+const isShown = (place, user) => entryOf(place, user).then((entry) => entry !== undefined && !entry.deletedAt);
+
 /** The time of a change. It is after the change before, even if that came from a device whose clock is ahead. */
 const stampAfter = (before = 0) => Math.max(Date.now(), before + 1);
 
@@ -74,6 +79,18 @@ export const withTitle = (entry, title) =>
 
 /** @param {Entry} entry @param {boolean} isPinned @returns {Entry} */
 export const withPin = (entry, isPinned) => ({ ...entry, isPinned, pinnedAt: stampAfter(entry.pinnedAt) });
+
+/**
+ * An entry whose link a node has just accepted. If it was forgotten, it is back.
+ *
+ * @param {Entry} entry
+ * @param {Pick<Entry, 'token' | 'stay' | 'mayWrite'>} link
+ * @returns {Entry}
+ */
+export function withLink({ deletedAt = 0, ...entry }, link) {
+  const linkedAt = stampAfter(Math.max(entry.linkedAt ?? 0, deletedAt));
+  return { ...entry, ...link, addedAt: entry.addedAt || linkedAt, linkedAt };
+}
 
 /** Asks the browser not to clear the site's storage by itself. It may refuse, and without HTTPS there is no way to ask. */
 export function askForLastingStorage() {
@@ -109,22 +126,35 @@ export const changeEntry = (place, change, user = currentUser()) => changeEntrie
 /** The keys of a thumbnail's layers: the whole picture, and its photos, which the dark theme must not invert. @param {Place} place */
 const layersOf = (place) => [idOf(place), `photos ${idOf(place)}`];
 
+/** The key of the preview that sketches.js has made. @param {Place} place */
+const sketchKeyOf = (place) => `sketch ${idOf(place)}`;
+
+/** @param {Place} place @param {string} user */
+const removePreviews = (place, user) => delMany([...layersOf(place), sketchKeyOf(place)], storesOf(user).thumbnails);
+
 /** @param {Place} place */
 export async function removeEntry(place, user = currentUser()) {
-  const { entries, thumbnails } = storesOf(user);
-  await Promise.all([del(idOf(place), entries), delMany(layersOf(place), thumbnails)]);
+  await Promise.all([del(idOf(place), storesOf(user).entries), removePreviews(place, user)]);
+}
+
+/** @param {Place[]} places @param {number} deletedAt @param {string} user */
+async function leaveTombstones(places, deletedAt, user) {
+  await changeEntries(places, (_, one) => ({ ...one, addedAt: 0, deletedAt }), user);
+  await Promise.all(places.map((one) => removePreviews(one, user)));
+}
+
+/** Removes the entries of a drawing. If its link may be in a person's list, she keeps a tombstone for her other devices. @param {Place} place */
+export async function forgetEntries(place, user = currentUser()) {
+  const places = placesOfDrawing(place);
+  const entries = await getMany(places.map(idOf), storesOf(user).entries);
+  const listedAt = Math.max(...entries.map((entry) => entry?.linkedAt ?? entry?.deletedAt ?? 0));
+  if (user && listedAt && !belongsTo(place, user)) await leaveTombstones(places, stampAfter(listedAt), user);
+  else await Promise.all(places.map((one) => removeEntry(one, user)));
 }
 
 /** Removes the entries of a deleted drawing. Its owner keeps a tombstone for her other devices. @param {Place} place */
-export async function noteDeleted(place, user = currentUser()) {
-  if (belongsTo(place, user)) {
-    const deletedAt = Date.now();
-    await changeEntries(placesOfDrawing(place), (_, one) => ({ ...one, addedAt: 0, deletedAt }), user);
-    await delMany(placesOfDrawing(place).flatMap(layersOf), storesOf(user).thumbnails);
-  } else {
-    await Promise.all(placesOfDrawing(place).map((one) => removeEntry(one, user)));
-  }
-}
+export const noteDeleted = (place, user = currentUser()) =>
+  belongsTo(place, user) ? leaveTombstones(placesOfDrawing(place), Date.now(), user) : forgetEntries(place, user);
 
 /** @param {string} user */
 export const removeAllEntries = (user) => Promise.all(Object.values(storesOf(user)).map((store) => clear(store)));
@@ -140,11 +170,21 @@ export const thumbnailOf = async (place, user = currentUser()) =>
  * @param {string[]} layers As thumbnailOf() returns them.
  */
 export async function keepThumbnail(place, layers, user = currentUser()) {
-  if (await entryOf(place, user))
-    await setMany(
-      layersOf(place).map((key, i) => [key, layers[i] ?? '']),
-      storesOf(user).thumbnails,
-    );
+  if (!(await isShown(place, user))) return;
+  const pairs = [...layersOf(place), sketchKeyOf(place)].map(
+    (key, i) => /** @type {[string, string]} */ ([key, layers[i] ?? '']),
+  );
+  await setMany(pairs, storesOf(user).thumbnails);
+}
+
+/** @typedef {{src?: string, words?: string, changedAt?: number, madeAt: number}} Sketch `changedAt`: of the entry, at that time. */
+
+/** @param {Place} place @param {string} user @returns {Promise<Sketch | undefined>} */
+export const sketchOf = async (place, user) => (await get(sketchKeyOf(place), storesOf(user).thumbnails)) || undefined;
+
+/** The next keepThumbnail() removes it. @param {Place} place @param {Sketch} sketch @param {string} user */
+export async function keepSketch(place, sketch, user) {
+  if (await isShown(place, user)) await set(sketchKeyOf(place), sketch, storesOf(user).thumbnails);
 }
 
 /**

@@ -5,6 +5,7 @@ import { hasRight } from '../excalidraw/rights.js';
 
 const PAGES = { board: '', encrypted: 'encrypted', pad: 'pad', text: 'text' };
 const ROOM_BYTES_MAX = 1_000;
+const LINK_LENGTH_MAX = 4_096; // of a token
 /** No valid name is longer. It is checked first, because normalizing a name takes quadratic time. */
 export const NAME_LENGTH_MAX = ROOM_BYTES_MAX;
 
@@ -50,6 +51,15 @@ export function tokenFor({ kind, name }, tokens, rights = ['write', 'admin']) {
       hasRight(channels ?? {}, channel, rights) || (kind === 'text' && hasRight(rooms ?? {}, name, rights));
     return allows && !hasExpired(token);
   });
+}
+
+/** Whether a token is like those of Share: it names no user, and no drawings by the beginning of their names. @param {unknown} token */
+export function isSharedLink(token) {
+  if (typeof token !== 'string' || token.length > LINK_LENGTH_MAX || !/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
+    return false;
+  const { sub, channels, rooms } = readClaims(token);
+  const patterns = Object.keys({ ...channels, ...rooms });
+  return !sub && patterns.length > 0 && !patterns.some((pattern) => pattern.endsWith('*'));
 }
 
 /** @param {import('./entries.js').Place} place */
