@@ -9,6 +9,7 @@ import {
   keepThumbnail,
   noteDeleted,
   removeEntry,
+  withLink,
   withTitle,
 } from './entries.js';
 import { isRefused, syncList } from './list_sync.js';
@@ -63,6 +64,7 @@ export class Visit {
   #previewMs = PREVIEW_MS;
   /** @type {boolean | undefined} */
   #isUnsaved;
+  #isOver = false;
   #isShut = false; // what the page shows is not the drawing
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -120,11 +122,13 @@ export class Visit {
     let better;
     this.#change((entry) => {
       better = hasBetterToken(entry, token, mayWrite) ? entry.token : undefined;
-      return better ? entry : { ...entry, token, stay, mayWrite };
+      return withLink(entry, better ? {} : { token, stay, mayWrite });
     });
     await this.#writing;
-    if (better && (await isRefused(this.#place, better, 'unauthorized')))
-      this.#change((entry) => (entry.token === better ? { ...entry, token, stay, mayWrite } : entry));
+    if (better && (await isRefused(this.#place, better, 'unauthorized'))) {
+      this.#change((entry) => (entry.token === better ? withLink(entry, { token, stay, mayWrite }) : entry));
+      this.#list();
+    }
   }
 
   /** The link does not open the drawing. A link that never has leaves no entry, and does not spoil that of a better one. */
@@ -220,14 +224,20 @@ export class Visit {
     });
   }
 
+  /** Stores nothing more. @returns {Promise<unknown>} Settles when the writes that have begun are finished. */
+  end() {
+    this.#isOver = true;
+    return this.#writing;
+  }
+
   /** An entry that was forgotten in another tab stays forgotten. @param {(entry: Entry) => Entry} change */
   #change(change) {
     void this.#write(() => changeEntry(this.#place, (entry) => entry && change(entry), this.#user));
   }
 
-  /** Brings the owner's list up to date with what was written so far. After a failure, her next page does that. */
+  /** Brings the list of the person who is signed in up to date with what was written so far. After a failure, her next page does that. */
   #list() {
-    if (!belongsTo(this.#place, this.#user)) return;
+    if (!this.#user || this.#isOver) return;
     this.#writing
       .then(() => syncList(this.#user))
       .catch((error) => console.warn('inkmesh: the list on the nodes is not updated:', error));
@@ -235,6 +245,7 @@ export class Visit {
 
   /** @param {() => Promise<unknown>} step Runs after the steps before it. */
   #write(step) {
+    if (this.#isOver) return this.#writing;
     const warn = (/** @type {Error} */ error) => console.warn('inkmesh: the start page is not updated:', error);
     return (this.#writing = this.#writing.then(step).catch(warn));
   }

@@ -1,6 +1,7 @@
 // The token with which an editor opens its drawing: that of the link in the address, or else the personal one of the drawing's owner.
 import { hasRight } from '../excalidraw/rights.js';
 import { belongsTo, channelOf } from './address.js';
+import { NamedLink } from './named_link.js';
 import { currentPerson, personalToken, takePersonalTokens } from './session.js';
 import { readClaims, readToken } from './token.js';
 
@@ -19,9 +20,11 @@ export class Credential {
   drawing;
   /** Set if the person at this browser owned the drawing when the page opened. @type {Person | undefined} */
   owner;
+  /** Set if somebody who has signed in has come by a link without a user. @type {NamedLink | undefined} */
+  named;
   /** For the connection. @type {string | undefined | (() => Promise<string | undefined>)} */
   token;
-  /** Of that token. */
+  /** Of the link or the owner's token. With `named`, they have the person's name and colour. */
   claims;
   #place;
 
@@ -32,6 +35,12 @@ export class Credential {
     this.owner = this.currentOwner;
     this.token = this.link ?? (this.owner && (() => this.personal()));
     this.claims = readClaims(this.link ?? this.owner?.token);
+    const person = currentPerson();
+    if (!person || !this.link || this.claims.sub) return;
+    const { color } = readClaims(person.token);
+    this.named = new NamedLink(this.link, person);
+    this.token = () => this.named.token();
+    this.claims = { ...this.claims, name: person.name, color };
   }
 
   /** Differs from `owner` after somebody has signed in or out. */
@@ -49,13 +58,28 @@ export class Credential {
     return this.owner?.id ?? this.claims.sub;
   }
 
+  /** Whether nodes put a `user` on this page's strokes. */
+  get hasUser() {
+    return this.named?.isNamed ?? Boolean(this.claims.sub);
+  }
+
   /** The option `user` of open(): waiting changes are sent only with a token of the same person for the same board. */
   get storageUser() {
+    return this.#storageUserOf(this.user ?? this.named?.person.id);
+  }
+
+  /** As `storageUser`, for somebody who has the link and has not signed in. */
+  get guestStorageUser() {
+    return this.#storageUserOf(undefined);
+  }
+
+  /** @param {string | undefined} user */
+  #storageUserOf(user) {
     if (!this.token || !('channel' in this.drawing)) return undefined;
     const { sub, jti } = /** @type {{sub?: string, jti?: string}} */ (this.claims);
     // A view link would send what waits for a new edit link, and nodes would refuse that permanently.
     const isViewLink = !sub && jti && !this.allows(['write', 'admin']);
-    return `${this.drawing.channel}${isViewLink ? '' : ` ${this.user ?? ''}`}`;
+    return `${this.drawing.channel}${isViewLink ? '' : ` ${user ?? ''}`}`;
   }
 
   /** Whether the token of the connection has one of these rights on the drawing. @param {string[]} rights */

@@ -10,6 +10,7 @@ import { fullInWords } from './full_words.js';
 import { Gate } from './gate.js';
 import { Header } from './header.js';
 import { useShortcutKeys } from './keys.js';
+import { Leave } from './leave.js';
 import { LinkSource } from './link_source.js';
 import { whyRefused } from './link_words.js';
 import { ownLook, renameSelf } from './look.js';
@@ -25,7 +26,7 @@ import './theme.js';
 import { DrawingTitle, cleanTitle } from './title.js';
 
 const SLOW_MS = 5_000; // then the mark tells how many changes wait
-const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
+const HOME_MS = 500; // how long the way to the start page waits for the last thumbnail
 const RENEW_CHECK_MS = 60_000;
 const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubles up to RENEW_CHECK_MS
 
@@ -39,7 +40,7 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[]} done The editor should take the focus.
  * @property {[]} access `links.access` has arrived.
  * @property {[]} reconnect There is a new token in place of the refused one.
- * @property {[]} disconnect The owner is signed out, so her token must not be used any more.
+ * @property {[]} disconnect The person has signed out or left, so the token must not be used any more.
  */
 
 export class Frame {
@@ -68,8 +69,11 @@ export class Frame {
   /** Set by follow(). @type {import('../client/editor.js').Editor | undefined} */
   #drawing;
   #placeholder;
+  /** The address of the start page. */
+  #start;
   #isSignedOut = false;
   #isRecovering = false;
+  #isNamedAccepted = false;
   /** @type {boolean | undefined} */
   #isBlocked = false;
   #isText;
@@ -88,10 +92,22 @@ export class Frame {
    */
   constructor(texts, place, credential, linkWith) {
     const { kind, name, token, stay } = place;
-    const { claims } = credential;
+    const claims = { sub: credential.named?.person.id, ...credential.claims };
+    const start = `${homeAddress()}boards${stay ? '?stay=1' : ''}`;
     this.#texts = texts;
     this.#isText = kind === 'text';
     this.credential = credential;
+    const leave = new Leave(texts, {
+      ...{ place, credential, door: start },
+      hasUnsaved: () => this.#hasUnsaved,
+      download: () => this.gate.rescue() && (() => this.#download()),
+      close: async () => {
+        const written = this.visit.end();
+        this.#events.emit('disconnect');
+        await written;
+        return !this.visit.isUnkept;
+      },
+    });
     this.look = ownLook(claims);
     this.visit = new Visit(place);
     this.people = new PeoplePanel(texts, {
@@ -109,7 +125,7 @@ export class Frame {
       name: isEncrypted || credential.token ? undefined : name,
       kind: texts[kind],
     });
-    const start = `${homeAddress()}boards${stay ? '?stay=1' : ''}`;
+    this.#start = start;
     this.gate = new Gate(texts, start);
     this.#placeholder = isGenerated(name) ? texts.untitled : cleanTitle(name);
     this.header = new Header(texts, {
@@ -126,7 +142,8 @@ export class Frame {
     this.#hasOwner = ownerOf(name) !== undefined;
     this.#pens = new PensSwitch(texts, (isDown) => this.#events.emit('pens', isDown));
     this.header.actions.before(this.#pens.button, this.#pens.notice);
-    this.header.home.addEventListener('click', (event) => this.#leave(event));
+    this.header.element.append(leave.button);
+    this.header.home.addEventListener('click', (event) => this.#goHome(event));
     this.showState({ connection: 'opening', waiting: 0, readOnly: true });
     void this.visit.before.then(() => this.showState(...this.#shown));
     this.links.changed = () => {
@@ -174,6 +191,7 @@ export class Frame {
     const { connection, readOnly } = state;
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
+    if (isLive) this.#isNamedAccepted ||= this.credential.named?.isNamed;
     if (isLive && !state.error) this.links.mayWrite = !readOnly;
     if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
       void this.links.learn();
@@ -215,7 +233,7 @@ export class Frame {
   /** Where everybody administers the drawing, nobody would have to watch. On a drawing with an owner, only strokes with a user count. */
   get #maySwitchPens() {
     const { credential, links } = this;
-    const counts = !this.#hasOwner || credential.user !== undefined;
+    const counts = !this.#hasOwner || credential.hasUser;
     return links.mayAdminister && !links.isEverybodyAdmin && counts && !this.#shown[0].readOnly;
   }
 
@@ -228,6 +246,10 @@ export class Frame {
       const { makeRoom } = await import('../history/make_room.js');
       return makeRoom(this.#texts, { client, channel, token, unsaved: this.unsaved });
     };
+  }
+
+  get #hasUnsaved() {
+    return this.#shown[0].waiting > 0 || this.unsaved().length > 0;
   }
 
   /** Saves the unsaved work as a file. */
@@ -256,7 +278,7 @@ export class Frame {
   }
 
   /** @param {import('./mark.js').PageState} state */
-  #showGate({ connection, reason, waiting, overdue }) {
+  #showGate({ connection, reason, overdue }) {
     const isDeleted = connection === 'deleted';
     const isShut = isDeleted || connection === 'refused';
     if (isShut !== this.gate.isShown) this.header.showTitle(isShut ? '' : this.title);
@@ -272,13 +294,16 @@ export class Frame {
       why: isDeleted ? 'shutDeleted' : whyRefused(this.credential, reason),
       reason,
       signIn: (mayHelp && (this.links.access?.sign_in ?? owner?.via)) || 'off',
-      unsaved: waiting > 0 || this.unsaved().length > 0 ? (isLost ? 'lost' : 'kept') : undefined,
+      unsaved: this.#hasUnsaved ? (isLost ? 'lost' : 'kept') : undefined,
     });
   }
 
   /** Nodes refuse the page's token. The owner may have a better one, or get it once the proxy answers again. */
   async #recover() {
     const { owner, link } = this.credential;
+    // Nodes may have refused only the token with his name. The next attempt uses a new one, or the link itself.
+    if (!owner && this.#isNamedAccepted) setTimeout(() => this.#events.emit('reconnect'), RECOVER_MS);
+    this.#isNamedAccepted = false;
     if (!owner || this.#isRecovering) return;
     this.#isRecovering = true;
     if (link) {
@@ -298,7 +323,14 @@ export class Frame {
   }
 
   #personChanged() {
-    const { owner, currentOwner, link } = this.credential;
+    const { owner, currentOwner, link, named } = this.credential;
+    // Signing out forgets the links that he has opened. If his sign-in has only run out, the page continues with the link.
+    if (named && !owner && !named.isSignedIn && (isSignedOut() || currentPerson())) {
+      void this.visit.end();
+      this.#events.emit('disconnect');
+      location.replace(this.#start);
+      return;
+    }
     if (owner && !currentOwner && !link) {
       this.#isSignedOut = true;
       this.#events.emit('disconnect');
@@ -371,6 +403,11 @@ export class Frame {
     subscription.on('strokes', noteTime);
     noteTime(drawing.strokes);
     this.#followAccess(drawing);
+    const { credential } = this;
+    if (credential.named && credential.storageUser !== credential.guestStorageUser)
+      import('./guest_changes.js')
+        .then(({ sendGuestChanges }) => sendGuestChanges(credential))
+        .catch((error) => console.warn("inkmesh: a guest's changes still wait:", error));
     this.#drawing = drawing;
   }
 
@@ -398,10 +435,10 @@ export class Frame {
   }
 
   /** @param {MouseEvent} event */
-  async #leave(event) {
+  async #goHome(event) {
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
     event.preventDefault();
-    await atMost(LEAVE_MS, this.visit.flush());
+    await atMost(HOME_MS, this.visit.flush());
     location.assign(this.header.home.href);
   }
 }

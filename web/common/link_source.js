@@ -75,6 +75,12 @@ export class LinkSource {
     return !this.hasNoAuth && this.access?.anonymous === 'none';
   }
 
+  /** What showCode() needs besides the link. */
+  get forCodes() {
+    const credential = this.#credential;
+    return { drawing: credential.drawing, token: () => credential.strongest(), isEncrypted: this.#isEncrypted };
+  }
+
   get #anonymous() {
     return this.access?.anonymous ?? 'none';
   }
@@ -100,8 +106,7 @@ export class LinkSource {
   /** @param {'read' | 'write'} right @param {string} [token] */
   explainMade(right, token) {
     const claims = readClaims(token);
-    const mayRemove =
-      right === 'write' && claims.channels && 'channel' in this.#credential.drawing && !keepsHistory(claims);
+    const mayRemove = right === 'write' && claims.channels && !keepsHistory(claims);
     return rightsInWords({ claims, right, anonymous: this.#anonymous, mayRemove }, this.#texts, language);
   }
 
@@ -122,7 +127,7 @@ export class LinkSource {
     const isOpen = this.makesLinks && this.#anonymous !== 'none';
     return [
       { text: isOpen && texts[this.#anonymous === 'read' ? 'openView' : 'openEdit'], isWarning: true },
-      { text: this.makesLinks && 'channel' in this.#credential.drawing && texts.shareHistory, isWarning: false },
+      { text: this.makesLinks && texts.shareHistory, isWarning: false },
       { text: this.#isEncrypted && texts.onlyKey, isWarning: false },
     ].filter(({ text }) => text);
   }

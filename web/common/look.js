@@ -25,7 +25,7 @@ const oneOf = (list) => list[Math.floor(Math.random() * list.length)];
 /**
  * The person's name and colour. A token's come first, then those of the last visit, then new ones.
  *
- * @param {{name?: string, color?: string}} claims
+ * @param {{sub?: string, name?: string, color?: string}} claims
  * @returns {{name: string, color: string}}
  */
 export function ownLook(claims) {
@@ -38,8 +38,10 @@ export function renameSelf(wanted, claims) {
   const own = cleanName(wanted) || `${oneOf(FIRST)} ${oneOf(SECOND)}`;
   remember('look', { name: own });
   const name = typeof claims.name === 'string' && claims.name ? claims.name : own;
-  return { name: cleanName(name), color: colorOf({ name, color: claims.color }) };
+  return { name: cleanName(name), color: colorOf({ name, color: claims.color, user: claims.sub }) };
 }
+
+export const forgetName = () => remember('look', {});
 
 /** Whether a name is one that renameSelf() gives to people who have chosen none. @param {string} name */
 export const isMadeUp = (name) => FIRST.some((first) => SECOND.some((second) => name === `${first} ${second}`));

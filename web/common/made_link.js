@@ -28,7 +28,7 @@ export class MadeLink {
    * @param {'read' | 'write'} right
    * @param {import('./share_panel.js').LinkSource} source
    * @param {object} panel
-   * @param {(link: MadeLink) => void} panel.enlarge Shows the QR code.
+   * @param {(link: MadeLink) => void} panel.enlarge Shows its codes.
    * @param {() => void} panel.copying Is called before the link replaces another in the clipboard.
    */
   constructor(texts, right, source, { enlarge, copying }) {
@@ -62,7 +62,7 @@ export class MadeLink {
       'fieldset',
       { className: 'buttons' },
       button('primary', copy, icon('copy'), texts.copy),
-      button('outlined', () => enlarge(this), icon('qr'), texts.qrCode),
+      button('outlined', () => enlarge(this), icon('qr'), texts.joinCode),
       button('reset', ask, texts.resetLink),
     );
     this.#retry = button('outlined', () => this.load(), texts.tryAgain);

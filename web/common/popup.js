@@ -5,17 +5,20 @@ export class Popup {
   #button;
   #panel;
   #opened;
+  #closed;
 
   /**
    * @param {HTMLElement} button
    * @param {HTMLElement} panel Follows the button in the document, so that Tab leads into it.
    * @param {() => void} [opened] Runs within the click.
+   * @param {() => void} [closed]
    */
-  constructor(button, panel, opened) {
+  constructor(button, panel, opened, closed) {
     this.#button = button;
     this.#panel = panel;
     this.#opened = opened;
-    this.close();
+    this.#closed = closed;
+    this.#show(false);
     button.addEventListener('click', () => (panel.hidden ? this.open() : this.close()));
     /** @param {Event} event */
     const closeFromOutside = (event) => {
@@ -40,6 +43,7 @@ export class Popup {
   close() {
     if (this.#panel.contains(document.activeElement)) this.#button.focus();
     this.#show(false);
+    this.#closed?.();
   }
 
   /** @param {boolean} isOpen */

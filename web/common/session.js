@@ -31,6 +31,8 @@ const RENEW_WAIT_MS = 2_000; // while the old token is valid
 let unkept;
 /** @type {Promise<void> | undefined} */
 let renewing;
+/** A node of release 0.5.0 renews a token without adding rights, so each page asks for them only once. */
+let hasAskedForRights = false;
 /** Each with the person that it knows of. @type {{id: string | undefined, listener: () => void}[]} */
 const watchers = [];
 
@@ -177,8 +179,10 @@ export async function personalToken(wasRefused = false) {
   if (!person) return undefined;
   const age = Math.abs(Date.now() - (readSession().renewedAt ?? 0));
   const isUsable = !wasRefused && !hasExpired(person.token);
-  if (isUsable && age < RENEW_MS[person.via]) return person.token;
-  renewing ??= renew(person).finally(() => (renewing = undefined));
+  // Tokens of release 0.5.0 lack the right to the history of her texts.
+  const lacksRights = !hasAskedForRights && !readClaims(person.token).channels?.[`yjs:${person.prefix}*`];
+  if (isUsable && !lacksRights && age < RENEW_MS[person.via]) return person.token;
+  renewing ??= renew(person).finally(() => ([renewing, hasAskedForRights] = [undefined, true]));
   await (isUsable ? atMost(RENEW_WAIT_MS, renewing) : renewing);
   return currentPerson()?.token;
 }

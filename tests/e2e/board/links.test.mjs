@@ -140,7 +140,7 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
       assert.deepEqual(Object.values({ ...channels, ...rooms }), [right]);
       assert.ok(link.startsWith(page.url()) && link.includes(`=${ann.prefix}`), link);
     }
-    await press(row('Can view'), 'QR code');
+    await press(row('Can view'), 'Join code');
     await page.locator('#projected svg:not(.icon)').waitFor();
     assert.equal(await scan(teacher), view);
     assert.deepEqual((await page.locator('#sharing').innerText()).split(/\n+/), ['Can view', 'Close']);
@@ -335,7 +335,7 @@ it("Share works while the page's node is dead", async () => {
   await page.waitForFunction((dead) => ![undefined, dead].includes(globalThis.inkmesh.client.state.node), node.id);
   await page.click('#share');
   await reset('Can edit');
-  await press(row('Can edit'), 'QR code');
+  await press(row('Can edit'), 'Join code');
   await page.locator('#projected svg:not(.icon)').waitFor();
   await open(pupil, await scan(teacher));
   await saved(pupil.page);

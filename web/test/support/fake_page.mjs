@@ -11,7 +11,10 @@ let issued = 0;
 /** Each call gives another text. */
 export function personalTokenOf(sub, { via = 'invitation', ttl = 3_600 } = {}) {
   const names = `${prefixOf(sub)}*`;
-  const rights = { channels: { [`drawing_${names}`]: 'admin' }, rooms: { [names]: 'admin' } };
+  const rights = {
+    channels: { [`drawing_${names}`]: 'admin', [`yjs:${names}`]: 'admin' },
+    rooms: { [names]: 'admin' },
+  };
   return tokenWith({ sub, inkmesh_sign_in: via, exp: Date.now() / 1_000 + ttl, iat: ++issued, ...rights });
 }
 

@@ -1,0 +1,209 @@
+// Those who come by a link: they watch while the pens are down, a colleague keeps his name, and a pupil leaves a shared computer.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { after, afterEach, before, it } from 'node:test';
+import { BoardWindow, shape } from '../support/board.mjs';
+import { launch } from '../support/browser.mjs';
+import { assertAccessible, saved } from '../support/pages.mjs';
+import { until } from '../support/process.mjs';
+import { invite, makeLink, post, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
+
+let cluster;
+let node;
+let ann;
+let browser;
+let teacher;
+let pupil;
+before(async () => {
+  cluster = await startWithSignIn();
+  [node] = cluster.nodes;
+  [ann, browser] = await Promise.all([invite(cluster, 'ann'), launch()]);
+  [teacher, pupil] = await Promise.all([BoardWindow.lean(browser), BoardWindow.lean(browser)]);
+  await signIn(teacher, ann);
+});
+afterEach(() => Promise.all([teacher.leave(), pupil.leave()]));
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+async function signIn({ page }, { token }) {
+  await page.goto(`${node.http}/healthz`);
+  await page.evaluate((text) => localStorage.setItem('inkmesh.session', text), JSON.stringify({ token, renewedAt: Date.now() }));
+}
+
+/** One of Ann's drawings. `path` ends where its name begins. */
+async function drawingOf(path, suffix) {
+  const name = ann.prefix + suffix;
+  const asked = { ...(path.includes('room') ? { room: name } : { channel: `drawing_${name}` }), right: 'write', keep_history: true };
+  const token = await makeLink(node, ann.token, asked);
+  const address = `${node.http}/${path}${name}`;
+  return { name, asked, token, address, link: `${address}#token=${token}`, strokes: `${node.http}/channels/drawing_${name}/strokes` };
+}
+
+async function open(window, address) {
+  await window.visit(address, { wait: false });
+  await saved(window.page);
+}
+const button = (within, name) => within.getByRole('button', { name, exact: true });
+const notice = ({ page }) => page.locator('#pens-notice', { hasText: 'You can only watch' });
+const drawLine = ({ page }) => page.evaluate(() => void globalThis.inkmesh.board.draw({}, [[1, 1], [50, 50]]));
+const stored = async ({ strokes }) => (await (await fetch(strokes, { headers: { authorization: `Bearer ${ann.token}` } })).json()).strokes;
+const usersOfLines = async (drawing) => (await stored(drawing)).filter(({ data }) => data?.t === 'pen').map(({ user }) => user);
+let ops = 0;
+async function publish({ strokes, token }, stroke) {
+  const { status, message } = await post(strokes, token, { client: 'script', op: ++ops, ...stroke });
+  assert.ok(status < 300, message);
+}
+
+/** The keys and values of all that the site has stored, as text. */
+const allStored = ({ page }) => page.evaluate(async () => {
+  const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+  const all = [{ ...localStorage }, { ...sessionStorage }];
+  for (const { name } of await indexedDB.databases()) {
+    const database = await result(indexedDB.open(name));
+    for (const store of database.objectStoreNames) {
+      for (const read of ['getAllKeys', 'getAll']) all.push(name, await result(database.transaction(store).objectStore(store)[read]()));
+    }
+    database.close();
+  }
+  return JSON.stringify(all);
+});
+
+it('pens down holds for a guest who reconnects or reloads, saves what waits, and ends only by the owner', async () => {
+  const pad = await drawingOf('pad?board=', 'pens');
+  const pens = button(teacher.page, 'Pens down');
+  await Promise.all([open(teacher, pad.address), open(pupil, pad.link)]);
+  await publish(pad, { data: { pens: 'down', gone: [] } });
+  await publish(pad, { data: { title: 'Forged', gone: [] } });
+  await pupil.page.waitForFunction(() => document.title.startsWith('Forged'));
+  assert.deepEqual([await notice(pupil).count(), await button(pupil.page, 'Pens down').count()], [0, 0]);
+
+  await pupil.disconnect();
+  await drawLine(pupil);
+  await pens.click();
+  await teacher.page.getByText('Their browsers enforce this, not the server').waitFor();
+  await assertAccessible(teacher.page);
+  await pupil.connect();
+  await notice(pupil).waitFor();
+  await until('his line is saved', async () => (await usersOfLines(pad)).length === 1);
+  assert.equal(await pupil.page.getByLabel('Title').isEditable(), false);
+
+  const down = async () => (await stored(pad)).find(({ data, user }) => data?.pens === 'down' && user);
+  const { origin, seq } = await down();
+  await publish(pad, { data: { pens: 'up', gone: [] }, removes: { [origin]: [[seq, seq]] } });
+  await until('her page has restored the stroke', async () => (await down())?.seq > seq);
+  await Promise.all([teacher.page.reload(), pupil.page.reload()]);
+  await notice(pupil).waitFor();
+  await teacher.page.getByRole('button', { name: 'Pens down', pressed: true }).click();
+  await notice(pupil).waitFor({ state: 'detached' });
+  assert.equal(await pupil.page.getByLabel('Title').isEditable(), true);
+});
+
+it('a colleague has his name and the mark, which a guest of the same name lacks; he outlives his sign-in, but not a reset', async () => {
+  const pad = await drawingOf('pad?board=', 'colleague');
+  const colleague = await BoardWindow.lean(browser);
+  const { page } = colleague;
+  // A guest has left a line unsaved at his computer.
+  await open(colleague, pad.link);
+  await colleague.disconnect();
+  await drawLine(colleague);
+  await until('the line is kept', async () => (await allStored(colleague)).includes('"pen"'));
+  await page.evaluate(() => sessionStorage.clear());
+  await signIn(colleague, await invite(cluster, 'bob'));
+  await Promise.all([open(colleague, pad.link), open(pupil, pad.link)]);
+  await drawLine(colleague);
+  await until('both lines are saved', async () => (await usersOfLines(pad)).length === 2);
+  assert.deepEqual((await usersOfLines(pad)).sort(), ['bob', undefined]);
+
+  await button(pupil.page, 'Your name?').click();
+  await pupil.page.getByLabel('Your name').fill('bob');
+  await pupil.page.keyboard.press('Enter');
+  await pupil.page.locator('div.person', { hasText: 'bob' }).waitFor();
+  await pupil.page.locator('button.person', { hasText: 'bob' }).waitFor();
+  const rows = await pupil.page.locator('.person').all();
+  assert.deepEqual(await Promise.all(rows.map((row) => row.getByRole('img', { name: 'Signed in' }).count())), [1, 0]);
+  assert.equal(await pupil.page.locator('#avatars .signed-in').count(), 1);
+
+  await button(page, 'Share').click();
+  assert.equal(await page.locator('#sharing input').inputValue(), pad.link);
+  assert.equal(await button(page, 'Leave').count(), 0);
+  const list = `${node.http}/channels/boards:${(await invite(cluster, 'bob')).prefix.slice(0, -1)}/strokes`;
+  const headers = { authorization: `Bearer ${cluster.adminToken}` };
+  await until('his list has the link', async () => (await (await fetch(list, { headers })).text()).includes(pad.token));
+
+  await revokePerson(cluster, 'bob');
+  await pupil.page.locator('#avatars .signed-in').waitFor({ state: 'detached' });
+  await drawLine(colleague);
+  await until('he draws as a guest', async () => (await usersOfLines(pad)).length === 3);
+  await makeLink(node, ann.token, { ...pad.asked, reset: true });
+  await page.locator('#gate', { hasText: 'This link no longer works' }).waitFor();
+  await colleague.leave();
+  await colleague.context.close();
+});
+
+for (const [kind, path] of [['board', '?board='], ['text', 'text?room=']]) {
+  it(`${kind}: after Leave, the browser has neither it nor the name, other tabs close it, and Back does not open it`, async () => {
+    const drawing = await drawingOf(path, `left-${kind}`);
+    const guest = await BoardWindow.lean(browser);
+    const { page } = guest;
+    const other = BoardWindow.of(await guest.context.newPage());
+    await open(other, drawing.link);
+    await open(guest, `${drawing.address}&first#token=${drawing.token}`);
+    await open(guest, drawing.link);
+    await button(page, 'Your name?').click();
+    await page.getByLabel('Your name').fill('Timothy');
+    await page.keyboard.press('Enter');
+    await page.keyboard.press('Escape');
+    if (kind === 'board') {
+      await page.evaluate((elements) => globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: [{ id: 'his-item', status: 'unpublished', elements }] }), [shape('kept')]);
+      await until('the library is kept', async () => (await allStored(guest)).includes('his-item'));
+      await guest.disconnect();
+      await guest.add(shape('unsent'));
+      await guest.handedOver();
+    } else {
+      await page.evaluate(() => {
+        globalThis.inkmesh.provider.disconnect();
+        globalThis.inkmesh.editor.commands.insertContent('unsent');
+      });
+    }
+
+    await button(page, 'Leave').click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('not saved yet and will be lost').waitFor();
+    assert.equal(await dialog.getByText('your library').count(), Number(kind === 'board'));
+    const [file] = await Promise.all([page.waitForEvent('download'), button(dialog, 'Download').click()]);
+    assert.match(await readFile(await file.path(), 'utf8'), /unsent/);
+    await button(dialog, 'Leave').click();
+    const door = `${node.http}/boards`;
+    await Promise.all([page, other.page].map((tab) => tab.waitForURL(door)));
+    await page.evaluate(() => {
+      globalThis.isBeforeBack = true;
+      history.back();
+    });
+    await page.waitForFunction((href) => !globalThis.isBeforeBack && location.href === href, door);
+    const all = await allStored(guest);
+    assert.deepEqual([drawing.name, drawing.token, 'Timothy', 'unsent', 'his-item'].filter((secret) => all.includes(secret)), []);
+
+    await open(guest, drawing.link);
+    await button(page, 'Your name?').waitFor();
+    await guest.context.close();
+  });
+}
+
+it('the code of a link works while the projector shows it, and nothing of the header is printed', async () => {
+  const { page } = teacher;
+  await open(teacher, (await drawingOf('pad?board=', 'code')).address);
+  await button(page, 'Share').click();
+  await page.locator('#sharing > .made-link:first-child ~ .notes', { hasText: 'history' }).waitFor();
+  await button(page.getByRole('group', { name: 'Can view' }), 'Join code').click();
+  const letters = page.locator('#projected .typed-code strong');
+  await letters.waitFor();
+  const { code } = (await page.waitForRequest('**/codes')).postDataJSON();
+  assert.equal((await post(`${node.http}/codes/open`, undefined, { code })).status, 200);
+  await page.emulateMedia({ media: 'print' });
+  assert.equal(await page.locator('.page-header :visible').count(), 0);
+  await page.emulateMedia({ media: null });
+  await page.keyboard.press('Escape');
+  await until('the code has stopped', async () => (await post(`${node.http}/codes/open`, undefined, { code })).status === 404);
+});
