@@ -94,9 +94,10 @@ export class ExcalidrawBinding {
     this.#drawing = editor;
     this.#client = editor.client;
     this.#onState = onState;
-    this.#versions = new Versions(editor, (id, stroke) => {
+    const arrived = (id, stroke) => {
       for (const scene of this.#scenes.values()) scene.arrived(id, stroke);
-    });
+    };
+    this.#versions = new Versions(editor, arrived, () => this.#later('show', SHOW_MS));
     this.#images = new Images(editor, () => this.#later('show', SHOW_MS), layer);
     this.#people = new People(editor, name, {
       pointers: () => this.#later('point', SHOW_MS),

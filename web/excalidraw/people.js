@@ -180,6 +180,7 @@ export class People {
       const shown = colorOf({ name, color, user: users.get(client) });
       collaborators.set(client, {
         id,
+        user: users.get(client), // for pointer_marks.js
         socketId: client,
         username: name,
         color: { background: shown, stroke: shown },

@@ -37,6 +37,40 @@ export function keepBackground(component) {
   for (const { appStateChange } of stepsOf(component)) forget(appStateChange.delta, ['viewBackgroundColor']);
 }
 
+/**
+ * Adds a step for a change that the editor has not made.
+ *
+ * @param {object} component See componentOf().
+ * @param {() => void} reverse Undoes the change, redoes it when called again, and so on.
+ * @returns {() => void} Undoes the step, also if others have followed it.
+ */
+export function addStep({ history }, reverse) {
+  const { undoStack, redoStack } = history;
+  const step = {
+    elementsChange: { added: new Map(), removed: new Map(), updated: new Map() },
+    appStateChange: {},
+    inverse: () => step,
+    applyLatestChanges: () => step,
+    applyTo(elements, appState) {
+      reverse();
+      return [elements, appState, true];
+    },
+  };
+  const showButtons = () => {
+    const { isUndoStackEmpty, isRedoStackEmpty } = history;
+    history.onHistoryChangedEmitter.trigger({ isUndoStackEmpty, isRedoStackEmpty });
+  };
+  undoStack.push(step);
+  redoStack.length = 0;
+  showButtons();
+  return () => {
+    if (!undoStack.includes(step)) return;
+    redoStack.push(...undoStack.splice(undoStack.indexOf(step), 1));
+    showButtons();
+    reverse();
+  };
+}
+
 const stepsOf = (component) => (component ? [...component.history.undoStack, ...component.history.redoStack] : []);
 
 /** The values before and after a step. */

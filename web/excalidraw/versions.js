@@ -1,4 +1,12 @@
-import { describe, isSameVersion, join, readStrokes, removesOf } from './elements.js';
+import { describe, isSameVersion, join, readStrokes, removesOf, stampsAfter } from './elements.js';
+
+const SEEN_MAX = 100; // strokes of one element. The names of many more would not fit into the stroke that replaces them
+
+/** @type {WeakMap<object, Versions>} */
+const byDrawing = new WeakMap();
+
+/** For parts of a page that change a board without its editor. @param {import('inkmesh-client').Editor} drawing That of a binding. */
+export const versionsOf = (drawing) => byDrawing.get(drawing);
 
 /**
  * What people have stored on a board, and this person's finished changes that have not come back from a node yet.
@@ -9,6 +17,7 @@ export class Versions {
   #drawing;
   #client;
   #onArrived;
+  #onOverwritten;
   /** @type {ReturnType<typeof readStrokes> | undefined} The drawing's strokes by meaning. Undefined after a change. */
   #stored;
   /**
@@ -24,8 +33,11 @@ export class Versions {
   /**
    * @param {import('inkmesh-client').Editor} drawing
    * @param {(id: string, stroke: object) => void} onArrived A change of this person has come back as a stroke.
+   * @param {() => void} [onOverwritten] There are versions that no editor has made.
    */
-  constructor(drawing, onArrived) {
+  constructor(drawing, onArrived, onOverwritten = () => {}) {
+    byDrawing.set(drawing, this);
+    this.#onOverwritten = onOverwritten;
     this.#drawing = drawing;
     this.#client = drawing.client;
     this.#onArrived = onArrived;
@@ -101,6 +113,44 @@ export class Versions {
     this.#waiting.set(id, { op, data, seen });
     if (last && !last.isBare) this.#client.cancel(last.op); // only the last version counts
     return data.e;
+  }
+
+  /**
+   * Replaces all versions of some elements, whoever has made them. Erasing comes first, and needs no room.
+   *
+   * @param {Map<string, import('./elements.js').Element | undefined>} elements By id. Undefined erases the element.
+   * @param {string | undefined} by The person's name.
+   * @throws {Error} An element is too large. All others are published.
+   */
+  overwrite(elements, by) {
+    const strokesOf = (/** @type {string} */ id) => /** @type {any[]} */ (this.stored.elements.get(id) ?? []);
+    const erased = [...elements.keys()].filter((id) => !elements.get(id) || strokesOf(id).length > SEEN_MAX);
+    const fromEarlierPage = this.#drawing.waiting.filter(({ data }) => elements.has(/** @type {any} */ (data)?.e?.id));
+    const strokes = [...erased.flatMap(strokesOf), ...fromEarlierPage];
+    for (const id of erased) this.#withdraw(id);
+    this.#drawing.erase(strokes);
+    let failure;
+    for (const [id, element] of elements) {
+      if (!element) continue;
+      const known = Math.max(element.version, this.newest(id)?.version ?? 0);
+      try {
+        this.publish({ ...element, ...stampsAfter(known) }, { seen: strokesOf(id) }, known, by);
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    this.#onOverwritten();
+    if (failure) throw failure;
+  }
+
+  /** Takes back this person's version of an element that has not come back from a node. */
+  #withdraw(id) {
+    const last = this.#waiting.get(id);
+    this.#waiting.delete(id);
+    if (!last || last.isBare) return;
+    const removes = last.ack && removesOf([last.ack]);
+    if (removes) this.#client.publish(this.#drawing.channel, undefined, { removes });
+    else this.#client.cancel(last.op);
   }
 
   /** A full drawing takes only removals without data. So the deletions that wait are published as such. */

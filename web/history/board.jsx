@@ -6,13 +6,17 @@ import { randomClient } from '../client/identity.js';
 import { elementOf, readStrokes } from '../excalidraw/elements.js';
 import { repairFile } from '../excalidraw/repair.js';
 import { restore } from '../excalidraw/restore.js';
-import { componentOf } from '../excalidraw/undo.js';
+import { addStep, componentOf } from '../excalidraw/undo.js';
+import { versionsOf } from '../excalidraw/versions.js';
 import { bringBack, compareWithToday, renameGone } from './bring_back.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
-import { nameOf } from './panel.js';
-import { deletedBy, hidingKind, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
+import { personLabel } from './person_label.js';
+import { restoreBoard } from './restore_board.js';
+import { deletedBy, hidingKind, imagesAt, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
 import { showable } from './showable.js';
+import { titleIn, titleKind } from './title.js';
+import { showUndoNotice } from './undo_notice.js';
 
 const TOAST_MS = 6_000;
 const ZOOM_MIN = 0.1; // the editor's
@@ -35,22 +39,23 @@ const UI_OPTIONS = {
 /**
  * Opens the history of a board over the page. Today's board and its editor stay as they are until the person brings something back.
  *
- * @param {import('./page.js').PageOptions & {api: import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI}} options `api`: that
- *     of today's editor.
+ * @param {import('./page.js').PageOptions & {api: import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI,
+ *     drawing: import('../client/editor.js').Editor}} options `api` and `drawing` are today's.
  */
-export function openHistory({ api, ...options }) {
-  new BoardHistory(options, api).open();
+export function openHistory({ api, drawing, ...options }) {
+  new BoardHistory(options, api, drawing).open();
 }
 
 class BoardHistory extends HistoryPage {
   #api;
+  #drawing;
   #root = createRoot(this.picture);
   /** The editor that shows the old scene. */
   #viewer;
   /** @type {Marks} */
   #marks;
   /** The chosen scene as it is stored. */
-  #then = { elements: [], files: new Map() };
+  #then = { elements: [] };
   /** The elements that the chosen step has deleted. They are marked, and can be selected and brought back, too. */
   #deleted = [];
   /** The part of the board that the editor has, and the elements there. */
@@ -59,10 +64,14 @@ class BoardHistory extends HistoryPage {
   #requested = new Set();
   #isMarking = false;
 
-  constructor(options, api) {
+  constructor(options, api, drawing) {
     const today = document.querySelectorAll('#board, .page-header');
-    super(options, { today, kindOf: (change) => kindOf(change) ?? hidingKind(change, this.timeline) });
+    super(options, {
+      today,
+      kindOf: (change) => kindOf(change) ?? hidingKind(change, this.timeline) ?? titleKind(change),
+    });
     this.#api = api;
+    this.#drawing = drawing;
     const filter = (event) => {
       if (!VIEW_KEYS.test(event.code) && event.target !== this.#marks?.canvas) event.stopPropagation();
     };
@@ -116,7 +125,9 @@ class BoardHistory extends HistoryPage {
   }
 
   show(ts, step) {
-    this.#then = sceneOf(this.timeline.at(ts));
+    const strokes = this.timeline.at(ts);
+    this.#then = sceneOf(strokes);
+    this.panel.title = titleIn(strokes);
     const { elements: all, background: viewBackgroundColor } = this.#then;
     // The editor needs long for thousands of elements. So it has only those that are visible or near.
     this.#area = viewOf(this.#viewer, 1);
@@ -130,7 +141,8 @@ class BoardHistory extends HistoryPage {
     const marks = this.#isMarking ? this.#marksOf(step, elements) : undefined;
     this.#marks.show(this.#near, this.#known, marks);
     if (marks?.elements.length > 0) this.#reveal(step, marks.elements);
-    for (const one of elements) if (one.fileId) this.#loadImage(one.fileId);
+    const images = elements.some(({ fileId }) => fileId) && imagesAt(this.timeline, ts);
+    for (const { fileId } of elements) if (fileId) this.#loadImage(fileId, images.get(fileId));
   }
 
   #reveal(step, changed) {
@@ -160,14 +172,13 @@ class BoardHistory extends HistoryPage {
     const { texts } = this.options;
     return {
       color: this.colorOf(step.person),
-      name: nameOf(step.person, texts),
+      label: personLabel(step.person, texts),
       elements: [...touched.values()].filter(Boolean),
     };
   }
 
-  async #loadImage(id) {
+  async #loadImage(id, hash) {
     const { client, channel } = this.options;
-    const hash = this.#then.files.get(id);
     if (!hash || this.#requested.has(id) || this.#viewer.getFiles()[id]) return;
     this.#requested.add(id);
     try {
@@ -181,6 +192,26 @@ class BoardHistory extends HistoryPage {
   }
 
   // ---- changes of today's board -----------------------------------------------------------------------------------------------
+
+  restore(ts) {
+    const [api, drawing] = [this.#api, this.#drawing];
+    const { frame, credential, texts } = this.options;
+    const by = credential.claims.name ?? frame.look.name;
+    const reverse = restoreBoard({ drawing, versions: versionsOf(drawing), frame, by }, this.timeline, ts);
+    if (!reverse) {
+      this.panel.hint = texts.nothingMissing;
+      return;
+    }
+    const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
+    this.close();
+    const appState = { scrollX, scrollY, zoom, selectedElementIds: {}, selectedGroupIds: {} };
+    api.updateScene({ appState, captureUpdate: CaptureUpdateAction.NEVER });
+    const undo = addStep(componentOf(api), () => {
+      hideNotice();
+      reverse();
+    });
+    const hideNotice = showUndoNotice(texts, undo, { drawing, frame });
+  }
 
   async bringBack() {
     const api = this.#api;

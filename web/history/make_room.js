@@ -4,6 +4,7 @@ import { element } from '../common/dom.js';
 import { sizeInWords } from '../common/full_words.js';
 import { language } from '../common/texts.js';
 import { readClaims } from '../common/token.js';
+import { personLabel } from './person_label.js';
 import { Remover } from './remover.js';
 import { planRoom } from './room.js';
 
@@ -54,7 +55,7 @@ async function choose(texts, plans) {
       hint.textContent = plan.kind === 'person' || plan.kind === 'guests' ? texts.roomRestore : '';
     };
     const [before, after] = labels[plan.kind].split('{n}');
-    const name = after === undefined ? [] : [element('bdi', {}, plan.name ?? texts.someone), after];
+    const name = after === undefined ? [] : [personLabel(plan, texts), after];
     return element(
       'label',
       {},

@@ -33,6 +33,8 @@ export class Marks {
   /** @type {Set<string>} Ids of elements. */
   selected = new Set();
   #api;
+  /** Who has made the step. It is no part of the canvas, because it has the mark of people who have signed in. */
+  #name = document.createElement('div');
   #onSelect;
   /** @type {readonly any[]} */
   #elements = [];
@@ -53,7 +55,8 @@ export class Marks {
     this.#api = api;
     this.#onSelect = onSelect;
     this.canvas.className = 'history-marks';
-    picture.querySelector('.excalidraw').append(this.canvas);
+    this.#name.className = 'history-name';
+    picture.querySelector('.excalidraw').append(this.canvas, this.#name);
     const listen = (target, type, listener) => {
       target.addEventListener(type, listener, true);
       return () => target.removeEventListener(type, listener, true);
@@ -74,7 +77,7 @@ export class Marks {
   /**
    * @param {readonly object[]} near The elements that the editor has.
    * @param {readonly object[]} all All elements of the board then.
-   * @param {{color: string, name?: string, elements: object[]}} [step] What was changed last, and by whom.
+   * @param {{color: string, label?: HTMLElement, elements: object[]}} [step] What was changed last, and by whom.
    */
   show(near, all, step) {
     this.#elements = near;
@@ -206,6 +209,7 @@ export class Marks {
       const [left, top] = [(x1 + scrollX) * zoom.value - GAP_PX, (y1 + scrollY) * zoom.value - GAP_PX];
       return [left, top, (x2 - x1) * zoom.value + 2 * GAP_PX, (y2 - y1) * zoom.value + 2 * GAP_PX];
     };
+    this.#name.hidden = !this.#step?.label || this.#step.elements.length === 0;
     if (this.#step) this.#paintStep(context, frame);
     context.strokeStyle = context.fillStyle = getComputedStyle(canvas).color;
     context.lineWidth = 2;
@@ -225,7 +229,7 @@ export class Marks {
   }
 
   #paintStep(context, frame) {
-    const { color, name, elements } = this.#step;
+    const { color, label, elements } = this.#step;
     if (elements.length === 0) return;
     const all = elements.map(boxOf);
     const together = around(all);
@@ -236,16 +240,11 @@ export class Marks {
       context.roundRect(...frame(box), 4);
       context.stroke();
     }
-    if (!name) return;
-    context.font = '12px system-ui, sans-serif';
-    context.textAlign = 'center';
+    if (!label) return;
     const [left, top] = frame(together);
-    const width = context.measureText(name).width + 12;
-    context.beginPath();
-    context.roundRect(left, top - 22, width, 18, 9);
-    context.fill();
-    context.fillStyle = '#fff';
-    context.fillText(name, left + width / 2, top - 9);
+    if (!label.isConnected) this.#name.replaceChildren(label);
+    this.#name.style.setProperty('--person', color);
+    this.#name.style.transform = `translate(${left}px, ${top}px)`;
   }
 
   close() {

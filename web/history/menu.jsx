@@ -10,8 +10,8 @@ export function HistoryEntry() {
     const { openHistory } = await import('./board.jsx');
     const { title, credential, unsaved, makeRoom } = frame;
     const { subscription } = drawing;
-    const access = { readOnly, credential, unsaved, makeRoom };
-    openHistory({ api, client, channel, subscription, title, texts, language, ...access });
+    const access = { readOnly, credential, unsaved, makeRoom, frame };
+    openHistory({ api, drawing, client, channel, subscription, title, texts, language, ...access });
   };
   return (
     <MainMenu.Item icon={<Icon name="history" />} onSelect={show}>

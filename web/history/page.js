@@ -9,7 +9,7 @@ import { readHistory } from './load.js';
 import { Panel } from './panel.js';
 import { Remover, removalOf } from './remover.js';
 import { reveal } from './reveal.js';
-import { readSteps } from './steps.js';
+import { readSteps, writerOf } from './steps.js';
 import { Timeline } from './timeline.js';
 
 const NEWS_MS = 1_000; // how often changes of others reach an open history
@@ -26,6 +26,7 @@ const GONE_MS = 3_000; // how long a removal waits for its announcement, for whi
  * @property {boolean} readOnly The person may only look.
  * @property {import('../common/credential.js').Credential} credential With which the page has opened the drawing.
  * @property {() => unknown[]} unsaved The data of this person's strokes that no node has.
+ * @property {import('../common/frame.js').Frame} [frame] The history closes when the person may only watch.
  * @property {() => unknown} [makeRoom] Opens the dialog "Make room", if this person may use it.
  *
  * What a kind of drawing needs besides.
@@ -66,11 +67,12 @@ export class HistoryPage {
    * @param {KindOptions} kind
    */
   constructor(options, { today, kindOf, prepare, hasParts, describe }) {
-    const { title, texts, language, readOnly, credential, makeRoom } = options;
+    const { title, texts, language, credential, makeRoom, frame } = options;
+    const readOnly = options.readOnly || frame?.isWatching === true;
     // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
     const { owner, claims } = credential;
     const mayRemove = Boolean(owner) || !('inkmesh_by' in claims || keepsHistory(claims));
-    this.options = options;
+    this.options = { ...options, readOnly };
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
     const personColor = (person) => this.colorOf(person);
@@ -87,6 +89,7 @@ export class HistoryPage {
     this.panel.on('remove', () => this.removeForGood());
     this.panel.on('close', () => this.close());
     this.ends.push(watchTheme(() => this.#update())); // canvases do not follow the styles
+    if (frame && !readOnly) this.ends.push(frame.on('watching', () => this.close()));
     this.#leaveToday([...today]);
     document.body.append(this.#page);
   }
@@ -150,12 +153,17 @@ export class HistoryPage {
 
   /** Reads the history, and shows it. */
   async read() {
-    const { client, channel, subscription, texts } = this.options;
+    const { subscription } = this.options;
     const take = (strokes) => {
       this.timeline.add(strokes);
       this.#news ??= setTimeout(() => this.#update(), NEWS_MS);
     };
     this.ends.push(subscription.on('strokes', take));
+    await this.#load();
+  }
+
+  async #load() {
+    const { client, channel, subscription, texts } = this.options;
     try {
       const { complete } = await readHistory(client, channel, {
         timeline: this.timeline,
@@ -221,17 +229,28 @@ export class HistoryPage {
     await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
     try {
       if (!this.isClosed) await action();
+    } catch (error) {
+      console.error('inkmesh:', error);
+      this.panel.hint = `${this.options.texts.notSaved}: ${error.message}`;
     } finally {
       this.panel.progress = 1;
       this.#isWorking = false;
     }
   }
 
+  /** Without all strokes, some would be missing afterwards, and others would stay although they are later. */
   async #restore() {
     const { subscription, texts } = this.options;
+    const { ts } = this;
+    const shown = this.timeline.at(ts);
+    if (subscription.state === 'live' && !this.#isComplete) await this.#load();
+    if (this.isClosed) return;
+    const loaded = this.timeline.at(ts);
+    // If loading has changed the picture, the person must see it first.
+    const isAsShown = loaded.length === shown.length && loaded.every((stroke, i) => stroke === shown[i]);
     if (subscription.state !== 'live') this.panel.hint = texts.linkOffline;
-    else if (!this.#isComplete) this.panel.hint = texts.historyIncomplete;
-    else await this.restore(this.ts);
+    else if (!this.#isComplete || !subscription.complete) this.panel.hint = texts.historyIncomplete;
+    else if (isAsShown) await this.restore(ts);
   }
 
   #update() {
@@ -239,7 +258,7 @@ export class HistoryPage {
     this.#news = undefined;
     if (!this.#isRead || this.isClosed) return;
     const { present } = this.options.subscription;
-    const names = new Map(present.map(({ client, name }) => [client, name]));
+    const names = new Map(present.map((person) => [writerOf(person), person.name]));
     const { steps, people } = readSteps(this.timeline.changes, this.#kindOf, names);
     this.#steps = steps;
     this.panel.show(steps, people);

@@ -1,6 +1,8 @@
 import { Emitter } from '../client/emitter.js';
 import { element, icon as iconOf, iconButton } from '../common/dom.js';
 import { count } from '../common/mark.js';
+import { personInWords, personLabel } from './person_label.js';
+import { arrivalOf } from './steps.js';
 import { TimeLine } from './time_line.js';
 
 const PLAY_MS = 30_000; // all steps at normal speed; fewer steps take less
@@ -77,7 +79,7 @@ export class Panel extends Emitter {
       remove: button('remove', texts.removeForGood, 'remove'),
       when: element('strong'),
       what: element('span', { className: 'history-what' }),
-      note: element('p', { className: 'history-note', hidden: true }),
+      note: element('p', { className: 'history-note', role: 'status', hidden: true }),
       people: element('ul', { className: 'history-people' }),
       question: element('div', { className: 'history-question', hidden: true }),
       progress: element('progress', { max: 1 }),
@@ -269,20 +271,20 @@ export class Panel extends Emitter {
     slider.disabled = this.#steps.length < 2;
     this.#line.mark(this.chosen);
     when.textContent = step ? this.#format.time(step.ts) : '';
-    what.textContent = step ? [nameOf(step.person, this.#texts), this.#describe(step)].filter(Boolean).join(': ') : '';
+    const described = step && this.#describe(step);
+    const changes = described ? `: ${described}` : '';
+    what.replaceChildren(step ? personLabel(step.person, this.#texts) : '', changes);
     const ago = step ? this.#format.ago(step.ts) : '';
     if (ago) when.append(element('small', { textContent: ` ${ago}` }));
-    slider.setAttribute('aria-valuetext', `${when.textContent}, ${what.textContent}`);
+    slider.setAttribute(
+      'aria-valuetext',
+      `${when.textContent}, ${step ? personInWords(step.person, this.#texts) : ''}${changes}`,
+    );
   }
 
-  /** A person's name. Pressed, it shows only this person's changes on the time line. */
+  /** A person's name. Pressed, it shows only this person's changes on the time line, and goes to the time before them. */
   #chipOf(person) {
-    const chip = element(
-      'button',
-      { type: 'button' },
-      element('i'),
-      element('bdi', { textContent: nameOf(person, this.#texts) }),
-    );
+    const chip = element('button', { type: 'button' }, element('i'), personLabel(person, this.#texts));
     chip.style.setProperty('--person', this.#line.colorOf(person));
     chip.setAttribute('aria-pressed', String(this.#line.only === person.key));
     chip.addEventListener('click', () => {
@@ -290,18 +292,28 @@ export class Panel extends Emitter {
       for (const other of this.#parts.people.querySelectorAll('button')) other.setAttribute('aria-pressed', 'false');
       chip.setAttribute('aria-pressed', String(!isPressed));
       this.#line.only = isPressed ? undefined : person.key;
+      if (!isPressed) this.#goBefore(person);
     });
     return element('li', {}, chip);
   }
+
+  /** @param {import('./steps.js').Person} person */
+  #goBefore(person) {
+    const first = arrivalOf(this.#steps, person.key);
+    if (first < 1) return;
+    this.pause();
+    this.#choose(first - 1);
+    const [before, after] = this.#texts.beforePerson.split('{n}');
+    this.hint = this.#texts.beforePerson;
+    this.#parts.note.replaceChildren(before, personLabel(person, this.#texts), after);
+  }
 }
 
-/** @param {import('./steps.js').Person} person */
-export const nameOf = ({ name }, texts) => name ?? texts.someone;
-
 /** "3 shapes added, 1 shape deleted" */
-function countsInWords({ counts }, { countNew, countChanged, countDeleted }) {
+function countsInWords({ counts, isRenamed }, { countNew, countChanged, countDeleted, titleChanged }) {
   const texts = Object.entries({ drawn: countNew, changed: countChanged, removed: countDeleted });
-  return texts.flatMap(([kind, text]) => (counts[kind] > 0 ? count(text, counts[kind]) : [])).join(', ');
+  const parts = texts.flatMap(([kind, text]) => (counts[kind] > 0 ? count(text, counts[kind]) : []));
+  return [...parts, ...(isRenamed ? [titleChanged] : [])].join(', ');
 }
 
 const US_PER = { day: 86_400e6, hour: 3_600e6, minute: 60e6 };

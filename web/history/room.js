@@ -1,4 +1,5 @@
 // What takes room in a drawing, and what a permanent removal would free. remover.js carries it out.
+import { pensIn } from '../common/pens.js';
 import { elementOf } from '../excalidraw/elements.js';
 import { peopleOf } from './steps.js';
 
@@ -20,6 +21,7 @@ const SHAPE_DUE_US = 86_400e6;
  * @property {'unused' | 'erased' | 'person' | 'guests'} kind What is removed besides the files that nothing names: nothing, the history,
  *     one person's additions, or those of all people without a user.
  * @property {string} [name] Of the person.
+ * @property {string} [user] Of the person.
  * @property {(stroke: Stroke) => boolean} isMeant Also true for the duplicates of a stroke.
  * @property {string[]} files The names of the files that no other stroke names.
  * @property {number} bytes About how much it frees.
@@ -58,6 +60,16 @@ const imageOf = ({ data }) => data?.f?.id;
 const shownBy = (strokes) => new Set(strokes.flatMap((stroke) => elementOf(stroke)?.fileId ?? []));
 
 /**
+ * The stroke that decides whether the pens are down. One that names files is a vandal's way to keep them.
+ *
+ * @param {Stroke[]} today
+ */
+function currentPens(today) {
+  const all = today.filter((stroke) => pensIn([stroke], false) && filesIn(stroke.data).length === 0);
+  return all.findLast(({ user }) => user) ?? all.at(-1);
+}
+
+/**
  * Spares the strokes of images that a remaining shape shows, and that would have no other stroke.
  *
  * @param {(stroke: Stroke) => boolean} isWanted
@@ -87,20 +99,23 @@ export function planRoom(timeline, sizes, { unsaved, user, now }) {
   const all = strokesIn(timeline);
   const today = new Set(timeline.at(Infinity));
   const facts = new Map(all.map((one) => [one, { bytes: sizeOf(one), files: filesIn(one.data) }]));
+  const pens = currentPens([...today]);
   const own = unsaved.map((data) => ({ data }));
   /** @param {Stroke[]} strokes @param {string[]} files */
   const bytesOf = (strokes, files) =>
     strokes.reduce((sum, one) => sum + facts.get(one).bytes, 0) +
     files.reduce((sum, name) => sum + (sizes.get(name) ?? 0), 0);
 
-  /** @param {Plan['kind']} kind @param {Stroke[]} wanted @param {string} [name] @returns {Plan[]} Empty if it removes no stroke. */
-  const plan = (kind, wanted, name) => {
-    const keys = new Set(wanted.map(keyOf));
+  /** @param {Plan['kind']} kind @param {Stroke[]} wanted @param {{name?: string, user?: string}} [person] @returns {Plan[]} Empty if it removes no stroke. */
+  const plan = (kind, wanted, person) => {
+    const keys = new Set(wanted.filter((one) => one !== pens).map(keyOf));
     const isMeant = sparingImages((one) => keys.has(keyOf(one)), timeline, unsaved);
     const [meant, kept] = [all.filter(isMeant), all.filter((one) => !isMeant(one))];
     const named = new Set([...kept.flatMap((one) => facts.get(one).files), ...filesIn(unsaved)]);
     const files = [...sizes.keys()].filter((file) => !named.has(file));
-    return kind === 'unused' || meant.length > 0 ? [{ kind, name, isMeant, files, bytes: bytesOf(meant, files) }] : [];
+    return kind === 'unused' || meant.length > 0
+      ? [{ kind, ...person, isMeant, files, bytes: bytesOf(meant, files) }]
+      : [];
   };
 
   // The stroke of an image stays in the drawing when its shape is erased.
@@ -132,9 +147,9 @@ export function planRoom(timeline, sizes, { unsaved, user, now }) {
     byPerson.get(person).push(change.drawn);
   }
   const largest = [...byPerson]
-    .map(([{ name }, strokes]) => {
+    .map(([person, strokes]) => {
       const files = new Set(strokes.flatMap((one) => facts.get(one).files));
-      return { name, strokes, bytes: bytesOf(strokes, [...files]) };
+      return { person: { name: person.name, user: person.user }, strokes, bytes: bytesOf(strokes, [...files]) };
     })
     .sort((a, b) => b.bytes - a.bytes)
     .slice(0, PEOPLE_MAX);
@@ -145,7 +160,7 @@ export function planRoom(timeline, sizes, { unsaved, user, now }) {
   return [
     ...plan('unused', []),
     ...plan('erased', all.filter(isErased)),
-    ...largest.flatMap(({ name, strokes }) => plan('person', strokes, name)),
+    ...largest.flatMap(({ person, strokes }) => plan('person', strokes, person)),
     ...plan('guests', ofGuests),
   ];
 }

@@ -5,7 +5,7 @@ import { repairColor } from '../excalidraw/properties.js';
 import { placeOf, repair } from '../excalidraw/repair.js';
 import { goneIn } from './gone.js';
 
-const PLAIN = '#ffffff';
+export const PLAIN = '#ffffff';
 
 /**
  * The board as strokes describe it.
@@ -90,22 +90,37 @@ export function missingImages(shapes, timeline) {
 }
 
 /**
+ * The hashes of images at a time, by id. The stroke that names an image follows its shape after the upload, so it may be later.
+ *
+ * @param {import('./timeline.js').Timeline} timeline
+ * @param {number} ts
+ * @returns {Map<string, string>}
+ */
+export function imagesAt(timeline, ts) {
+  const firstLast = timeline.changes.flatMap(({ drawn }) => (drawn?.data?.f ? drawn : [])).reverse();
+  const then = timeline.at(ts).filter(({ data }) => data?.f);
+  return readStrokes(/** @type {{data: any}[]} */ ([...firstLast, ...then])).files;
+}
+
+/**
  * What a change of the log means on a board.
  *
  * @param {import('./timeline.js').Change} change
  * @returns {import('./steps.js').Kind | undefined} Undefined if nobody sees it.
  */
 export function kindOf({ drawn, removed }) {
-  const { c: names, b: background, gone } = drawn?.data ?? {};
-  const element = elementOf(drawn);
-  if (gone) return undefined; // see gone.js
+  const { c: names, gone } = drawn?.data ?? {};
+  const isAnnouncement = Array.isArray(gone) && goneIn(drawn.data).length === gone.length; // see gone.js
+  const element = isAnnouncement ? undefined : elementOf(drawn);
   const others = removed.map(elementOf).filter((one) => one && !one.isDeleted);
-  if (!drawn) return others.length > 0 ? 'removed' : undefined;
-  if (typeof background === 'string') return 'changed';
-  if (!element) return undefined;
+  // Any stroke can remove others, whatever its data is.
+  if (!element && others.length > 0) return 'removed';
+  if (!element) return removed.some(isBackground) || (!isAnnouncement && isBackground(drawn)) ? 'changed' : undefined;
   if (element.isDeleted) return 'removed';
   return names || others.length > 0 ? 'changed' : 'drawn';
 }
+
+const isBackground = (stroke) => typeof stroke?.data?.b === 'string';
 
 /** By a timeline's changes: when each element was first drawn. @type {WeakMap<object, Map<string, number>>} */
 const beginnings = new WeakMap();

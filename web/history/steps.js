@@ -3,11 +3,13 @@
 const SAME_STEP_US = 1_000_000; // changes of one person that follow each other so quickly are one step
 const STEP_US_MAX = 10_000_000;
 const NAME_LENGTH_MAX = 100;
+/** After such a pause, another sitting begins. */
+export const PAUSE_US = 20 * 60_000_000;
 
 /**
  * @typedef {import('./timeline.js').Change} Change
  *
- * @typedef {'drawn' | 'changed' | 'removed'} Kind
+ * @typedef {'drawn' | 'changed' | 'removed' | 'renamed'} Kind
  *
  * @typedef {object} Person
  * @property {string} key The same for all changes of this person.
@@ -21,7 +23,8 @@ const NAME_LENGTH_MAX = 100;
  * @typedef {object} Step
  * @property {number} ts Of the last change, in microseconds since 1970.
  * @property {Person} person
- * @property {Record<Kind, number>} counts
+ * @property {Record<Exclude<Kind, 'renamed'>, number>} counts
+ * @property {boolean} [isRenamed] It has changed the title.
  * @property {Change[]} changes
  */
 
@@ -40,7 +43,7 @@ function kindOfChange({ drawn, removed }) {
  *
  * @param {readonly Change[]} changes
  * @param {(change: Change) => Kind | undefined} [kindOf] Undefined for a change that people do not see.
- * @param {Map<string, string>} [known] Names of people by their clients, for changes without a name.
+ * @param {Map<string, string>} [known] Names of people by writerOf(), for changes without a name.
  * @returns {{steps: Step[], people: Person[]}} The most active people first.
  */
 export function readSteps(changes, kindOf = kindOfChange, known = new Map()) {
@@ -63,11 +66,33 @@ export function readSteps(changes, kindOf = kindOfChange, known = new Map()) {
     }
     last.ts = ts;
     last.changes.push(change);
-    last.counts[kind] += change.drawn ? 1 : change.removed.length;
+    if (kind === 'renamed') last.isRenamed = true;
+    else last.counts[kind] += change.drawn ? 1 : change.removed.length;
   }
   const people = [...new Set(steps.map(({ person }) => person))];
   return { steps, people: people.sort((a, b) => b.steps - a.steps) };
 }
+
+/**
+ * The first step of a person's last sitting.
+ *
+ * @param {Step[]} steps
+ * @param {string} key The person's.
+ * @returns {number} Its position. -1 if there is none.
+ */
+export function arrivalOf(steps, key) {
+  let first = -1;
+  let last = -Infinity;
+  for (const [i, { ts, person }] of steps.entries()) {
+    if (person.key !== key) continue;
+    if (ts - last >= PAUSE_US) first = i;
+    last = ts;
+  }
+  return first;
+}
+
+/** With the user, because a guest can give his client the name of anybody's. @param {{client: string, user?: string}} change */
+export const writerOf = ({ client, user }) => (user === undefined ? client : `${client} ${user}`);
 
 /**
  * Removals have no name: the other changes of their client have it.
@@ -78,13 +103,13 @@ export function readSteps(changes, kindOf = kindOfChange, known = new Map()) {
  */
 export function peopleOf(changes, known) {
   const names = new Map(known);
-  for (const { client, drawn } of changes) {
+  for (const { client, user, drawn } of changes) {
     const name = authorOf(drawn);
-    if (name) names.set(client, name);
+    if (name) names.set(writerOf({ client, user }), name);
   }
   const people = new Map();
   return ({ client, user, drawn }) => {
-    const name = authorOf(drawn) ?? names.get(client);
+    const name = authorOf(drawn) ?? names.get(writerOf({ client, user }));
     const key = user !== undefined ? `user ${user}` : `name ${name}`;
     const person = people.get(key) ?? { key, name: undefined, client, user, steps: 0 };
     people.set(key, person);

@@ -1,7 +1,8 @@
 // The picture behind the slider: a bar for each step, in the colour of its person. Bars grow upwards for what was drawn and changed,
 // and downwards for what was deleted.
 
-const PAUSE_US = 20 * 60_000_000; // after such a pause, the time stands below the line
+import { PAUSE_US } from './steps.js';
+
 const LABEL_PX = 64;
 const LABELS_PX = 14; // height
 const LEAST = 0.35; // the height of the smallest bar, as a part of the highest
@@ -121,7 +122,7 @@ function columns(steps, length) {
   for (let i = 0; i < steps.length; i += perColumn) {
     let [up, down, most] = [0, 0, steps[i]];
     for (const step of steps.slice(i, i + perColumn)) {
-      up += step.counts.drawn + step.counts.changed;
+      up += step.counts.drawn + step.counts.changed + (step.isRenamed ? 1 : 0);
       down += step.counts.removed;
       if (sumOf(step) > sumOf(most)) most = step;
     }

@@ -2,8 +2,11 @@
 import { Emitter } from '../client/emitter.js';
 import { element } from '../common/dom.js';
 import { HistoryPage } from '../history/page.js';
-import { nameOf } from '../history/panel.js';
+import { personLabel } from '../history/person_label.js';
+import { restorePad } from '../history/restore_pad.js';
 import { placeOf } from '../history/timeline.js';
+import { titleIn, titleKind } from '../history/title.js';
+import { showUndoNotice } from '../history/undo_notice.js';
 import { around, boxOf, distance, placeOf as namedPlace } from './ink.js';
 import { Picture } from './picture.js';
 import { Pointers } from './pointers.js';
@@ -40,7 +43,7 @@ class PadHistory extends HistoryPage {
   #area = new Area((points) => this.#choose(points));
   /** The selected lines, by the names of their places. @type {Set<string>} */
   #selected = new Set();
-  #name = element('div', { className: 'pointer' }, element('bdi'));
+  #name = element('div', { className: 'history-name' });
   #step;
 
   constructor(options, { drawing, view, prepare, restore, say }) {
@@ -65,6 +68,7 @@ class PadHistory extends HistoryPage {
 
   show(ts, step) {
     this.#then.strokes = this.timeline.at(ts);
+    this.panel.title = titleIn(this.#then.strokes);
     this.#step = step;
     const present = new Set(this.#then.strokes.map(placeOf));
     this.#select([...this.#selected].filter((name) => present.has(name)));
@@ -77,7 +81,7 @@ class PadHistory extends HistoryPage {
 
   get #changedInks() {
     const changes = this.#step?.changes ?? [];
-    return changes.flatMap(({ drawn, removed }) => (drawn ? [drawn] : removed)).flatMap(({ ink }) => ink ?? []);
+    return changes.flatMap(({ drawn, removed }) => (drawn?.ink ? [drawn] : removed)).flatMap(({ ink }) => ink ?? []);
   }
 
   /** The name of the person who has changed something stands where that was. */
@@ -89,7 +93,7 @@ class PadHistory extends HistoryPage {
     this.#name.style.transform = `translate(${x}px, ${y}px)`;
     this.#name.classList.toggle('at-end', x > innerWidth / 2);
     this.#name.style.setProperty('--person', this.colorOf(this.#step.person));
-    this.#name.firstChild.textContent = nameOf(this.#step.person, this.options.texts);
+    this.#name.replaceChildren(personLabel(this.#step.person, this.options.texts));
   }
 
   // ---- selecting --------------------------------------------------------------------------------------------------------------
@@ -133,6 +137,19 @@ class PadHistory extends HistoryPage {
   }
 
   // ---- changes of today's drawing ---------------------------------------------------------------------------------------------
+
+  restore(ts) {
+    const drawing = this.#drawing;
+    const { texts, frame } = this.options;
+    if (!restorePad(drawing, this.timeline.at(ts), this.#restore, frame?.title ?? titleIn(drawing.strokes))) {
+      this.panel.hint = texts.nothingMissing;
+      return;
+    }
+    this.close();
+    this.#todaysView.set(this.#view.place);
+    const hideNotice = showUndoNotice(texts, () => drawing.undo(), { drawing, frame });
+    void drawing.once('steps').then(hideNotice); // from then on, an undo means another step
+  }
 
   bringBack() {
     const drawing = this.#drawing;
@@ -232,7 +249,7 @@ class Area extends Emitter {
  *
  * @returns {import('../history/steps.js').Kind | undefined}
  */
-function kindOf({ drawn, removed }) {
-  if (drawn) return drawn.ink ? 'drawn' : undefined;
-  return removed.some(({ ink }) => ink) ? 'removed' : undefined;
+function kindOf(change) {
+  if (change.drawn?.ink) return 'drawn';
+  return change.removed.some(({ ink }) => ink) ? 'removed' : titleKind(change);
 }
