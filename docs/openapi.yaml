@@ -645,6 +645,8 @@ paths:
       description: |
         Needs `admin` on the channel or room. The token has no user, and ends when the caller's token is revoked. Unless the caller has
         signed in, it also expires with the caller's token.
+
+        With `link`, a person who has signed in gets a token with the rights of that link and her own name, for an hour.
       security:
         - token: []
       requestBody:
@@ -673,6 +675,85 @@ paths:
               schema: {$ref: "#/components/schemas/Error"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /codes:
+    post:
+      operationId: showCode
+      tags: [access]
+      summary: Give a link to those who are waiting for its code
+      description: Needs `admin` on the channel or room. Nothing is stored, so repeat the call every second while the code is shown.
+      security:
+        - token: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ShownCode"}
+      responses:
+        "202":
+          description: The link is on its way to the nodes at which somebody waits.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/AcceptedSignal"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: The cluster has no `auth.sign_in`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "429":
+          description: This address has sent more than `limits.signal_per_s` signals and codes in a second.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /codes/open:
+    post:
+      operationId: openCode
+      tags: [access]
+      summary: Wait up to 3 s for the link of a code
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [code]
+              additionalProperties: false
+              properties:
+                code: {$ref: "#/components/schemas/Code"}
+      responses:
+        "200":
+          description: Somebody is showing the code.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [link]
+                properties:
+                  link: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404":
+          description: Nobody is showing the code.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "409":
+          description: The cluster has no `auth.sign_in`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "429":
+          description: 50 requests of this address are waiting, or 600 in all.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
   /sign-in:
@@ -1678,8 +1759,7 @@ components:
         - required: [jti, until]
     NewLink:
       type: object
-      description: Has `channel` or `room`.
-      required: [right]
+      description: Has `right` with `channel` or `room`, or only `link`.
       additionalProperties: false
       properties:
         channel: {$ref: "#/components/schemas/Channel"}
@@ -1689,6 +1769,25 @@ components:
         right: {type: string, enum: [read, write]}
         reset: {type: boolean, description: First end all earlier links with this right to the drawing.}
         keep_history: {type: boolean, description: The link can remove nothing permanently.}
+        link: {type: string, description: The token of a link that has no user.}
+      oneOf:
+        - required: [channel, right]
+        - required: [room, right]
+        - required: [link]
+    Code:
+      type: string
+      pattern: "^[A-Za-z0-9_.:-]{8,64}$"
+      examples: [BCDFGHJKL]
+    ShownCode:
+      type: object
+      description: Has `channel` or `room`.
+      required: [code, link]
+      additionalProperties: false
+      properties:
+        channel: {$ref: "#/components/schemas/Channel"}
+        room: {$ref: "#/components/schemas/Room"}
+        code: {$ref: "#/components/schemas/Code"}
+        link: {type: string, minLength: 1, maxLength: 4096, description: "Any text of up to 4,096 bytes."}
       oneOf:
         - required: [channel]
         - required: [room]

@@ -1,12 +1,15 @@
 #include "access/sign_in.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "access/link_maker.h"
 #include "access/revocations.h"
 #include "base/base64_url.h"
 #include "base/board_name.h"
 #include "base/json_writer.h"
+#include "base/reserved_names.h"
 
 namespace inkmesh::access {
 namespace {
@@ -31,19 +34,50 @@ JsonWriter begin_claims(const TokenChecker& tokens, std::int64_t issued_s, std::
   return claims;
 }
 
+void add_user(JsonWriter& claims, const User& user) {
+  claims.member("sub", user.id);
+  if (!user.name.empty()) claims.member("name", user.name);
+  if (!user.color.empty()) claims.member("color", user.color);
+}
+
+void add_rights(JsonWriter& claims, std::string_view claim, const Rights* rights) {
+  if (rights == nullptr || rights->patterns().empty()) return;
+  claims.key(claim).begin_object();
+  for (const auto& [pattern, right] : rights->patterns())
+    claims.member(pattern, name_of(right));
+  claims.end_object();
+}
+
+/// Uses all that a link has, and its user if there is one.
+SignedToken sign_as_link(const TokenChecker& tokens, const Token& link) {
+  JsonWriter claims = begin_claims(tokens, link.issued_s, link.expires_s);
+  if (!link.id.empty()) claims.member("jti", link.id);
+  if (link.user != nullptr) add_user(claims, *link.user);
+  if (!link.maker.digests.empty()) claims.member(kMakerClaim, claim_of(link.maker));
+  if (link.keeps_history) claims.member(kKeepHistoryClaim, true);
+  add_rights(claims, "channels", link.rights.get());
+  add_rights(claims, "rooms", link.rooms.get());
+  return {tokens.sign(claims.end_object().take()), link.expires_s};
+}
+
+std::shared_ptr<const Rights> only(std::string pattern, Right right) {
+  auto rights = std::make_shared<Rights>();
+  rights->add(std::move(pattern), right);
+  return rights;
+}
+
 /// Uses the user, `sign_in` and the times of `person`.
 SignedToken sign_personal(const TokenChecker& tokens, const Token& person) {
   const User& user = *person.user;
   const std::string names = prefix_of(user.id) + '*';
   JsonWriter claims = begin_claims(tokens, person.issued_s, person.expires_s);
-  claims.member("sub", user.id);
-  if (!user.name.empty()) claims.member("name", user.name);
-  if (!user.color.empty()) claims.member("color", user.color);
+  add_user(claims, user);
   claims.member(kSignInClaim, name_of(person.sign_in));
   claims.key("channels")
       .begin_object()
       .member(std::string(board::kPrefix).append(names), "admin")
       .member(std::string(board::kPrefix).append(board::kEncrypted).append(names), "admin")
+      .member(std::string(kRoomPrefix).append(names), "admin")  // pages keep the history of a text there
       .member(list_of(user.id), "write")
       .end_object();
   claims.key("rooms").begin_object().member(names, "admin").end_object();
@@ -109,21 +143,29 @@ std::int64_t reset_time(const TokenChecker& tokens, const LinkRequest& link, std
 
 SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const Token& maker, std::int64_t reset_s,
                       std::int64_t now_s) {
-  const std::string id = link_id(link.drawing, link.right);
+  Token made;
+  made.id = link_id(link.drawing, link.right);
   // Backdated, so that a reset also ends it at a node whose clock is behind. But not to before the last reset.
-  const std::int64_t issued_s = std::max({now_s - 2 * kClockToleranceS, tokens.revoked_before(id, now_s), reset_s});
+  made.issued_s = std::max({now_s - 2 * kClockToleranceS, tokens.revoked_before(made.id, now_s), reset_s});
   const std::int64_t longest_s = longest_expiry(tokens, now_s);
-  const std::int64_t expires_s = is_personal(maker) ? longest_s : std::min(longest_s, maker.expires_s);
-  JsonWriter claims = begin_claims(tokens, issued_s, expires_s);
-  claims.member("jti", id);
-  if (const LinkMaker made_by = maker_of(maker, now_s); !made_by.digests.empty())
-    claims.member(kMakerClaim, claim_of(made_by));
-  if (link.keeps_history || maker.keeps_history) claims.member(kKeepHistoryClaim, true);
-  claims.key(link.room.empty() ? "channels" : "rooms")
-      .begin_object()
-      .member(link.room.empty() ? link.drawing : link.room, name_of(link.right))
-      .end_object();
-  return {tokens.sign(claims.end_object().take()), expires_s};
+  made.expires_s = is_personal(maker) ? longest_s : std::min(longest_s, maker.expires_s);
+  made.maker = maker_of(maker, now_s);
+  made.keeps_history = link.keeps_history || maker.keeps_history;
+  const bool has_history = (is_personal(maker) || link.keeps_history) && maker.rights->on(link.drawing) >= link.right;
+  if (link.room.empty() || has_history) made.rights = only(link.drawing, link.right);
+  if (!link.room.empty()) made.rooms = only(link.room, link.right);
+  return sign_as_link(tokens, made);
+}
+
+SignedToken sign_named_link(const TokenChecker& tokens, const Token& link, const Token& person, std::int64_t now_s) {
+  Token named = link;
+  named.user = person.user;
+  named.user_digest = person.user_digest;
+  named.spelling_digest = person.spelling_digest;
+  named.expires_s = std::min({now_s + kNamedLinkS, link.expires_s, person.expires_s});
+  // With the link's `iat`, a reset ends both at once. But the person may have been revoked and invited again since then.
+  if (tokens.is_revoked(named, now_s)) named.issued_s = issue_time(person, now_s);
+  return sign_as_link(tokens, named);
 }
 
 }  // namespace inkmesh::access

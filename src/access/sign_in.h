@@ -13,6 +13,8 @@ namespace inkmesh::access {
 constexpr std::int64_t kSecondsOfDay = 86'400;
 /// Short, because the proxy may stop vouching for the person. Her pages ask the proxy again.
 constexpr std::int64_t kProxyTokenS = 3'600;
+/// Of a link with a person's name. Short for the same reason.
+constexpr std::int64_t kNamedLinkS = 3'600;
 
 struct SignedToken {
   std::string text;
@@ -56,9 +58,14 @@ struct LinkRequest {
 /// The `before` of a revocation that ends all links of this kind so far.
 std::int64_t reset_time(const TokenChecker& tokens, const LinkRequest& link, std::int64_t now_s);
 
-/// A link that ends when `maker` is revoked. Unless `maker` is personal, the link also expires with it.
+/// A link that ends when `maker` is revoked. Unless `maker` is personal, the link also expires with it. A link to a room also has its
+/// right on the room's drawing, where pages keep a text's history: if `maker` has that right, and is personal or asks for `keeps_history`.
 /// `reset_s`: the reset_time() of a revocation that is about to be made; 0: none.
 SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const Token& maker, std::int64_t reset_s,
                       std::int64_t now_s);
+
+/// The rights of `link` with the user of `person`, for somebody who has signed in and opens another person's link. Whatever revokes one
+/// of the two also ends the result. Both must be valid.
+SignedToken sign_named_link(const TokenChecker& tokens, const Token& link, const Token& person, std::int64_t now_s);
 
 }  // namespace inkmesh::access

@@ -80,8 +80,10 @@ const server::Routes& routes() {
 
       // services/tokens
       {"POST", "/revocations",   on_all(admin, "revoke", "tokens"), header,  kRequestBody, read_revocation},
-      // The body names the drawing, so the handler checks the right `admin` on it.
+      // The body names the drawing, so these two handlers check the right `admin` on it.
       {"POST", "/links",         signed_in("make", "links"),        header,  kRequestBody, make_link},
+      {"POST", "/codes",         signed_in("show", "codes"),        header,  kRequestBody, show_code},
+      {"POST", "/codes/open",    kAnyone,                           nowhere, kRequestBody, open_code, kOpensClient},
       {"POST", "/sign-in/renew", signed_in("renew", "a sign-in"),   header,  kRequestBody, renew_sign_in},
       {"GET",  "/sign-in",       kAnyone,                           nowhere, kRequestBody, return_from_login, kNotForOtherSites},
       {"POST", "/sign-in",       kAnyone,                           proxy,   kRequestBody, sign_in_by_proxy, kNotForOtherSites},

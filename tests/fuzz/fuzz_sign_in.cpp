@@ -1,11 +1,16 @@
 // A request to a cluster with `auth.sign_in`: its target, a line break, and its body. The same bytes also stand for the head of a proxy's
 // request, and for a link's claim about its maker. Each token that the node signs is one that it accepts, and a link is for one drawing.
 #include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "access/sign_in.h"
 #include "one_secret.h"
 #include "server/sign_in_gate.h"
+#include "services/tokens/code_service.h"
 #include "services/tokens/revocation_calls.h"
+#include "services/yjs/room_name.h"
 #include "target.h"
 #include "wiring/dispatch.h"
 
@@ -31,9 +36,11 @@ access::TokenPtr token_in(const std::string& answer) {
 
 void check_link(const std::string& answer) {
   const access::TokenPtr link = token_in(answer);
-  auto patterns = link->rights->patterns();
-  patterns.insert(patterns.end(), link->rooms->patterns().begin(), link->rooms->patterns().end());
+  const auto& [channels, rooms] = std::tie(link->rights->patterns(), link->rooms->patterns());
+  const auto& patterns = rooms.empty() ? channels : rooms;
   expect(patterns.size() == 1 && patterns[0].first.back() != '*' && patterns[0].second < Right::admin);
+  if (!rooms.empty() && !channels.empty())
+    expect(channels == std::vector{std::pair(yjs::drawing_of_room(rooms[0].first), rooms[0].second)});
   expect(link->user == nullptr && !access::is_personal(*link));
 }
 
@@ -59,6 +66,13 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   } else if (const auto& answer = std::get<server::HttpResponse>(link); answer.status == 201) {
     check_link(answer.body);
   }
+  server::HttpAction shown = ask("POST", "/codes", body, {});
+  if (auto* const allowed = std::get_if<server::Allowed<Event>>(&shown)) {
+    const auto sent = std::get<SignalSent>(allowed->take());
+    expect(sent.channel == node::codes_channel() && valid_client(sent.signal.key));
+  }
+  server::HttpAction opened = ask("POST", "/codes/open", body, {});
+  if (const auto* wanted = node::for_service<node::CodeWanted>(opened)) expect(valid_client(wanted->code));
   const int status = std::get<server::HttpResponse>(ask("GET", "/access?" + std::string(target), {}, {})).status;
   expect(status == 200 || status == 400);
   if (const auto door = server::front_door("GET", target)) expect(door->headers.at(0).second.rfind("boards?", 0) == 0);

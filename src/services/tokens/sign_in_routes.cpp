@@ -1,5 +1,6 @@
 #include "services/tokens/sign_in_routes.h"
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include "config/config_values.h"
 #include "node/http/request_input.h"
 #include "server/http.h"
+#include "services/tokens/code_service.h"
 #include "services/tokens/revocation_calls.h"
 #include "services/yjs/room_name.h"
 
@@ -56,9 +58,7 @@ struct LinkBody {
   bool resets = false;
 };
 
-LinkBody read_link_body(std::string_view json) {
-  // Strict, because a misspelled `reset` would leave the old links valid.
-  const StrictFields fields(json, {"channel", "room", "right", "reset", "keep_history"}, "channel or room, and right");
+LinkBody read_link_body(const StrictFields& fields) {
   const std::optional<std::string> room = fields.text("room");
   const Channel drawing = drawing_named(fields.text("channel"), room);
   if (room && ends_with(*room, "*"))
@@ -66,6 +66,30 @@ LinkBody read_link_body(std::string_view json) {
   const std::optional<Right> right = right_of(fields.text("right").value_or(""));
   if (right != Right::read && right != Right::write) throw BadRequest("right must be read or write");
   return {{drawing, room.value_or(""), *right, fields.flag("keep_history")}, fields.flag("reset")};
+}
+
+/// `room`: empty unless the caller has named the drawing by its room.
+bool administers(const access::Access& caller, const std::string& room, const Channel& drawing) {
+  return (room.empty() ? caller : caller.to_room(room, drawing)).may(Right::admin, drawing);
+}
+
+server::HttpResponse add_person_to_link(const server::HttpRequest& request, const std::string& link_text) {
+  const access::Token& person = *request.access.token;
+  if (!access::is_personal(person)) return server::http_error(403, "adding a name to a link needs a personal token");
+  const auto checked = request.tokens->check(link_text, request.now_s);
+  if (const auto* const reason = std::get_if<std::string>(&checked))
+    return server::http_error(403, "the link is not valid: " + *reason);
+  const access::Token& link = *std::get<access::TokenPtr>(checked);
+  if (link.user != nullptr) return server::http_error(403, "the link's token already has a user");
+  const access::SignedToken token = access::sign_named_link(*request.tokens, link, person, request.now_s);
+  return refusal_of_new(token, request).value_or(answer_with(token));
+}
+
+std::string read_code(const StrictFields& fields) {
+  constexpr std::size_t bytes_min = 8;
+  std::string code = fields.text("code").value_or("");
+  if (code.size() < bytes_min || !valid_client(code)) throw BadRequest("code must be 8 to 64 of A-Z a-z 0-9 _ . : -");
+  return code;
 }
 
 }  // namespace
@@ -126,9 +150,14 @@ server::HttpAction renew_sign_in(server::HttpRequest& request, const server::Rou
 server::HttpAction make_link(server::HttpRequest& request, const server::RouteAddress& address) {
   if (QueryParameters(address.query, {"reset"}, CallKind::write).has("reset"))
     throw BadRequest("reset belongs in the body. Nothing was done");
-  const auto [link, resets] = read_link_body(as_utf8(request.body));
-  const access::Access caller = link.room.empty() ? request.access : request.access.to_room(link.room, link.drawing);
-  if (!caller.may(Right::admin, link.drawing))
+  const std::string body = as_utf8(request.body);
+  // Strict, because a misspelled `reset` would leave the old links valid.
+  const StrictFields fields(body, {"channel", "room", "right", "reset", "keep_history", "link"},
+                            "channel or room, and right");
+  if (fields.text("link")) return add_person_to_link(request, *StrictFields(body, {"link"}, "link").text("link"));
+  const auto [link, resets] = read_link_body(fields);
+  const access::Access& caller = request.access;
+  if (!administers(caller, link.room, link.drawing))
     return server::http_error(403, "making links needs the right admin on " + link.drawing);
   const std::int64_t reset_s = resets ? access::reset_time(*request.tokens, link, request.now_s) : 0;
   const access::SignedToken token = access::sign_link(*request.tokens, link, *caller.token, reset_s, request.now_s);
@@ -138,8 +167,36 @@ server::HttpAction make_link(server::HttpRequest& request, const server::RouteAd
                       {access::link_id(link.drawing, link.right), {}, reset_s},
                       access::end_of_signed_tokens(request.now_s),
                       caller.user_id()};
-  call.reset = {link.drawing, link.right, answer_with(token).body, !request.access.may(Right::admin, {})};
+  call.reset = {link.drawing, link.right, answer_with(token).body, !caller.may(Right::admin, {})};
   return server::ServiceRequest::of(std::move(call));
+}
+
+// ---- codes ----------------------------------------------------------------------------------------------------------
+
+server::HttpAction show_code(server::HttpRequest& request, const server::RouteAddress& address) {
+  constexpr std::size_t link_bytes_max = 4096;
+  check_query(address.query, CallKind::write);
+  const std::string body = as_utf8(request.body);
+  const StrictFields fields(body, {"channel", "room", "code", "link"}, "channel or room, code and link");
+  const std::optional<std::string> room = fields.text("room");
+  const Channel drawing = drawing_named(fields.text("channel"), room);
+  const std::string link = fields.text("link").value_or("");
+  if (link.empty() || link.size() > link_bytes_max) throw BadRequest("link must be 1 to 4096 bytes");
+  JsonWriter data;
+  data.begin_object().member("link", link).end_object();
+  SignalSent sent{request.conn, codes_channel(), {"codes", read_code(fields), data.take()}, {}, request.share};
+  if (!administers(request.access, room.value_or(""), drawing))
+    return server::http_error(403, "showing a code needs the right admin on " + drawing);
+  request.access.rights = nullptr;  // no token has a right on the channel of codes
+  return request.allow(std::move(sent));
+}
+
+server::HttpAction open_code(server::HttpRequest& request, const server::RouteAddress& address) {
+  if (auto refusal = server::refusal_without_sign_in(request)) return std::move(*refusal);
+  check_query(address.query, CallKind::write);
+  const std::string body = as_utf8(request.body);
+  return server::ServiceRequest::of(
+      CodeWanted{request.conn, request.share, read_code(StrictFields(body, {"code"}, "code"))});
 }
 
 }  // namespace inkmesh::node

@@ -300,7 +300,7 @@ describe('without auth', () => {
   });
 
   it('revocations, links and signing in need auth', async () => {
-    for (const id of ['revokeTokens', 'makeLink', 'signInByProxy', 'renewSignIn']) await call(url, id, 409, sampleOf(operationNamed(id)));
+    for (const id of ['revokeTokens', 'makeLink', 'showCode', 'openCode', 'signInByProxy', 'renewSignIn']) await call(url, id, 409, sampleOf(operationNamed(id)));
     assert.deepEqual((await call(url, 'readAccess', 200, { given: { room: 'a' } })).json, { auth: false, sign_in: 'off', anonymous: 'admin' });
   });
 
@@ -387,6 +387,13 @@ describe('with auth', () => {
     exercised.add('returnFromLogin').add('returnFromLogout');
     await call(url, 'makeLink', 201, { token, body: { room: 'team 7', right: 'write', reset: true } });
     await call(url, 'makeLink', 400, { token, body: { channel: 'a', right: 'admin' }, isWrong: true });
+    const link = (await call(url, 'makeLink', 201, { token, body: { channel: 'a', right: 'read' } })).json.token;
+    await call(url, 'makeLink', 201, { token: (await invite(cluster, 'lee')).token, body: { link } });
+    const code = 'BCDFGHJKL';
+    let isOpen = false;
+    const opening = call(url, 'openCode', 200, { body: { code } }).finally(() => (isOpen = true));
+    await until('the code is opened', async () => (await call(url, 'showCode', 202, { token, body: { channel: 'a', code, link } })) && isOpen);
+    await opening;
   });
 });
 

@@ -156,6 +156,8 @@ TEST(SignInRoutes, ABadBodyIsRefusedWithItsField) {
            {R"({"channel":"a","right":"admin"})", "right must be read or write"},
            {R"({"channel":"a","right":"read","reset":"yes"})", "reset must be true or false"},
            {R"({"channel":"a","right":"read","rest":true})", "not rest"},
+           {R"({"link":7})", "link must be a string"},
+           {R"({"link":"a.b.c","reset":true})", "not reset"},
        }) {
     const server::HttpResponse answer = node.call("POST", "/links", admin, body);
     EXPECT_EQ(answer.status, 400) << body;
@@ -265,6 +267,30 @@ TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
   EXPECT_EQ(node.call("POST", "/revocations", admin, R"({"sub":"ann","before":"2027-01-02"})").status, 201);
 }
 
+TEST(SignInRoutes, ALinkToARoomReachesItsHistoryOnlyIfItsMakerDoesAndWantsThat) {
+  const Auth auth;
+  Node node(auth);
+  const auto right_on_channel = [&](const std::string& claims, const std::string& more) {
+    const std::string body = R"({"room":"a b","right":"write")" + more + '}';
+    const auto link = node.accepted(token_in(node.call("POST", "/links", app_token(kStart, 60, claims), body)));
+    return link->rights->on("yjs:a:20b");
+  };
+  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", R"(,"keep_history":true)"), Right::write);
+  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", ""), Right::none);
+  EXPECT_EQ(right_on_channel(R"("rooms":{"*":"admin"})", R"(,"keep_history":true)"), Right::none);
+}
+
+TEST(SignInRoutes, ALinkWithANameStillKeepsTheHistory) {
+  const Auth auth;
+  Node node(auth);
+  const std::string link = token_in(node.link(node.invite("ann"), board_of("ann"), R"(,"keep_history":true)"));
+  const auto named =
+      node.accepted(token_in(node.call("POST", "/links", node.invite("bob"), R"({"link":")" + link + "\"}")));
+  ASSERT_NE(named, nullptr);
+  EXPECT_EQ(named->user->name, "bob");
+  EXPECT_TRUE(named->keeps_history);
+}
+
 // ---- any order of calls ---------------------------------------------------------------------------------------------
 
 struct Place {
@@ -292,6 +318,11 @@ struct Held {
   /// Its node had not received the last reset, so it may be one of the links which that reset ends.
   bool may_be_reset = false;
   bool is_reset = false;
+  bool has_text_history = false;  ///< its rights on rooms also hold on their drawings
+  std::string named = {};         ///< of a link to which a person has added her name
+  std::int64_t named_root_s = 0;  ///< her revocations count from this time on
+  /// She was revoked and invited again after the link was made, so the link has her `iat`, and may outlive a reset by up to an hour.
+  bool may_outlive_reset = false;
 };
 
 /// Three nodes whose clocks differ and which receive revocations late, and people who try every call with every token.
@@ -325,6 +356,7 @@ class World {
     if (choice < 3) return sign_in(node);
     if (choice < 4) return sign_as_back_end(node);
     if (choice < 6) return renew(node, pick(held_));
+    if (choice < 8) return add_name(node, pick(held_), pick(held_));
     if (choice < 14) return link(node, pick(held_));
     if (choice < 15) return revoke(node);
     if (choice < 18) return wait(pick<std::int64_t>({1, 5, 70, 3'000, kDay, 10 * kDay}));
@@ -382,6 +414,7 @@ class World {
     for (std::size_t i = 0; i < places_.size(); ++i) {
       if (places_[i].owner == user) held.rights[i] = places_[i].of_owner;
     }
+    held.has_text_history = true;
     held_.push_back(held);
   }
 
@@ -447,6 +480,26 @@ class World {
                      expires_s,
                      kind,
                      !has_news && !resets});
+    held_.back().has_text_history = held.is_personal;
+  }
+
+  void add_name(Node& node, const Held& person, Held held) {
+    const access::TokenPtr link = node.accepted(held.text);
+    const bool is_allowed = person.is_personal && link != nullptr && link->user == nullptr;
+    const int expected = node.accepted(person.text) == nullptr ? 401 : is_allowed ? 201 : 403;
+    if (expected == 201 && held.kind.empty()) return;  // the model has one `user` for each token that can make links
+    const auto answer = node.call("POST", "/links", person.text, R"({"link":")" + held.text + "\"}");
+    ASSERT_EQ(answer.status, expected) << answer.body;
+    if (answer.status != 201) return;
+    ++seen["named"];
+    held.text = token_in(answer);
+    held.expires_s = std::min({node.now_s + 3'600, held.expires_s, person.expires_s});
+    held.named = person.user;
+    held.may_outlive_reset = link->issued_s < revoked_[person.user];
+    // With the link's `iat`, it also ends with a revocation that his own token is too new for.
+    held.may_be_reset = held.may_be_reset || held.may_outlive_reset;
+    held.named_root_s = held.may_outlive_reset ? person.root_s : link->issued_s;
+    held_.push_back(held);
   }
 
   /// The operator gives the `until` of his back end's tokens, or none.
@@ -462,12 +515,14 @@ class World {
   }
 
   bool is_revoked(const Held& held) {
-    return held.root_s < revoked_[held.user] || held.root_s < revoked_[held.id];
+    return held.root_s < revoked_[held.user] || held.root_s < revoked_[held.id] ||
+           held.named_root_s < revoked_[held.named];
   }
 
   void check(const Node& node, const Held& held) {
     const access::TokenPtr token = node.accepted(held.text);
     const bool has_expired = node.now_s > held.expires_s + access::kClockToleranceS;
+    if (held.is_reset && held.may_outlive_reset && !has_expired) return;
     if (is_revoked(held) || held.is_reset || has_expired) {
       ++seen[has_expired ? "expired" : held.is_reset ? "reset" : held.kind.empty() ? "revoked" : "revoked with her"];
       ASSERT_EQ(token, nullptr) << held.text;
@@ -478,15 +533,16 @@ class World {
     ++seen["valid"];
     const access::Access client{token, token->rights};
     ASSERT_FALSE(client.may(Right::read, {}));
-    ASSERT_TRUE(held.kind.empty() || token->user == nullptr);
+    ASSERT_TRUE(held.kind.empty() || (client.user_id() == held.named && !access::is_personal(*token)));
     for (std::size_t i = 0; i < places_.size(); ++i) {
       const Place& place = places_[i];
       const access::Access there = place.is_room ? client.to_room(place.name, place.drawing()) : client;
       ASSERT_EQ(there.rights->on(place.drawing()), held.rights.count(i) == 0 ? Right::none : held.rights.at(i))
           << place.name;
-      // A room's right is for its document, and not for the raw strokes of its channel.
+      // A back end's right on a room is for its document, and not for the raw strokes of its channel.
       if (place.is_room) {
-        ASSERT_FALSE(client.may(Right::read, place.drawing()));
+        ASSERT_EQ(client.rights->on(place.drawing()),
+                  held.has_text_history ? there.rights->on(place.drawing()) : Right::none);
       }
     }
   }
@@ -517,9 +573,9 @@ TEST(SignInRoutes, NoOrderOfCallsGivesATokenMoreThanItsShare) {
     for (const auto& [what, count] : world.seen)
       seen.insert(what);
   }
-  EXPECT_THAT(seen, testing::ElementsAre("expired", "linked", "linked before the news", "refused", "refused to a link",
-                                         "renewed", "renewed before the news", "reset", "revoked", "revoked with her",
-                                         "valid"));
+  EXPECT_THAT(seen, testing::ElementsAre("expired", "linked", "linked before the news", "named", "refused",
+                                         "refused to a link", "renewed", "renewed before the news", "reset", "revoked",
+                                         "revoked with her", "valid"));
 }
 
 }  // namespace
