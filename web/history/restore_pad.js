@@ -1,5 +1,4 @@
 // "Back to how it was" on a pad.
-import { randomClient } from '../client/identity.js';
 import { titleData } from '../common/title.js';
 import { placeOf as namedPlace } from '../pad/ink.js';
 import { placeOf } from './timeline.js';
@@ -27,7 +26,7 @@ export function restorePad(drawing, then, restore, title) {
     later.get(key).push(line);
   }
   const lost = then.filter((line) => line.ink && !later.get(keyOf(line))?.shift());
-  const drawn = lost.map((line) => inItsPlace(line, restore(line)));
+  const drawn = lost.map((line) => restore(line));
   const erased = [...later.values()].flat();
   const isRenamed = titleIn(then) !== title;
   if (isRenamed) drawn.push(titleData(titleIn(then)));
@@ -42,16 +41,4 @@ export function restorePad(drawing, then, restore, title) {
 function keyOf({ data, place, ts, origin, seq }) {
   const waitingPlace = ts === undefined ? namedPlace(data) : undefined;
   return JSON.stringify([placeOf({ place: place ?? waitingPlace, origin, seq }), data.t, data.c, data.w, data.p]);
-}
-
-/**
- * A line whose place a `gone` stroke names cannot return there. It gets a place of the same time under another name, which keeps it
- * below the lines that covered it.
- *
- * @param {Line} line
- * @param {any} data
- */
-function inItsPlace(line, data) {
-  const { ts, seq } = line.place ?? line;
-  return data.at ? data : { ...data, at: [ts, randomClient(), seq] };
 }

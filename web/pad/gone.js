@@ -1,3 +1,4 @@
+import { randomClient } from '../client/identity.js';
 import { goneIn } from '../history/gone.js';
 import { placeOf } from './ink.js';
 
@@ -18,6 +19,18 @@ export class Gone {
   has({ data, ts = Infinity }) {
     const place = placeOf(data);
     return place !== undefined && ts > this.#since.get(nameOf(place));
+  }
+
+  /**
+   * The data with which a line that the history still has is drawn again. In a place that was announced as gone, nobody would see it. So it
+   * gets a place of the same time under another name, which keeps it below the lines that covered it.
+   *
+   * @param {any} data With the old place.
+   */
+  visible(data) {
+    if (!this.has({ data })) return data;
+    const { ts, origin, seq } = placeOf(data);
+    return { ...data, at: [ts, `${origin}-${randomClient()}`, seq] };
   }
 
   /**
