@@ -11,6 +11,7 @@ import { embed, WHOLE } from './embed.mjs';
 import { addReleased } from './keep_release.mjs';
 import { licensesOf } from './licenses.mjs';
 import { PACKAGE_NAMES, pack } from './pack.mjs';
+import { bundlePdfjs, pdfjsLicenses } from './pdfjs.mjs';
 import { withPolicy } from './policy.mjs';
 import { withoutEval } from './without_eval.mjs';
 
@@ -46,10 +47,21 @@ const ownFonts = {
           '...["","?2","?3"].map((again)=>new URL($1+again,$2))',
         )
         .replace(/https:\/\/esm\.sh\/.*?\/dist\/prod\//, '${new URL("assets/",location.origin+location.pathname)}');
-      return { contents: withLaterParts(withoutEval(contents)), loader: 'js' };
+      return { contents: withLaterParts(withoutEval(withDarkPages(contents))), loader: 'js' };
     });
   },
 };
+
+/**
+ * In the dark theme, Excalidraw inverts everything but photos, so black ink would be white on the white page of a PDF. Here it also inverts
+ * these pages. See isPage() of board/pdf/pages.js.
+ */
+function withDarkPages(chunk) {
+  if (!chunk.includes('.imageCache.get(')) return chunk;
+  const isPhoto = /\.imageCache\.get\(([\w$]+)\.fileId\)\?\.mimeType!==[\w$]+\.svg/;
+  if (!isPhoto.test(chunk)) throw new Error(`Excalidraw has changed: adapt ${isPhoto}`);
+  return chunk.replace(isPhoto, '$&&&!$1.customData?.pdfPage');
+}
 
 /** Excalidraw makes up the colours of pointers and selections. Here they are the colours that people have on all pages. */
 const ownColors = {
@@ -102,12 +114,14 @@ const common = {
   absWorkingDir: here,
 };
 
+const pdfjs = await bundlePdfjs(common);
+
 const ofPages = {
   ...common,
   minify: true,
   conditions: ['production'],
   jsx: 'automatic',
-  define: { 'process.env.NODE_ENV': '"production"' },
+  define: { 'process.env.NODE_ENV': '"production"', 'globalThis.PDFJS_FOLDER': JSON.stringify(pdfjs.folder) },
   alias: { 'inkmesh-client': './client/inkmesh.js' },
   plugins: [ownFonts, ownColors, laterParts, lowerStyles],
 };
@@ -159,7 +173,8 @@ function withImports(outputs, scripts, isWanted = (kind) => kind === 'import-sta
 /**
  * Links to the scripts that the page's script imports, because browsers load all at the same time, and to those that the page may need later,
  * for common/later_part.js. Languages are not among these: the page loads the person's own at once. Neither are large ones, which only make
- * pictures with fonts smaller, or the QR code, without which Share still shows the link.
+ * pictures with fonts smaller, or the QR code, without which Share still shows the link, or those that add a PDF or make a duplicate, which
+ * need a node anyway.
  * Of browser-fs-access, the page loads at once what this browser needs.
  */
 function linksToScripts(outputs, folder) {
@@ -170,7 +185,7 @@ function linksToScripts(outputs, folder) {
   const later = withImports(
     outputs,
     own,
-    (_, source) => !/\/(locales|languages)\/|qr_code|browser-fs-access/.test(source),
+    (_, source) => !/\/(locales|languages)\/|qr_code|pdf\/add_pdf|boards\/duplicate|browser-fs-access/.test(source),
   ).filter((file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX);
   const link = (rel) => (file) =>
     `    <link rel="${rel}" href="${path.relative(folder, path.resolve(here, file))}" />\n`;
@@ -216,22 +231,26 @@ async function finished(name, html) {
     return `<script>${outputFiles[0].text.trim()}</script>\n    `;
   };
   const notice = await scriptOf('common/start_notice.js', 'es5');
+  const repair = await scriptOf('common/address_repair.js', common.target);
   const reload = await scriptOf('common/whole_page.js', common.target);
   const unlock = await scriptOf('common/frozen_page.js', common.target);
   const title = html.indexOf('<title>');
   // The notice precedes the policy, because browsers that know no hashes, such as Safari 9, would block it.
-  return html.slice(0, title) + notice + withPolicy(name, reload + unlock + html.slice(title));
+  return html.slice(0, title) + notice + withPolicy(name, repair + reload + unlock + html.slice(title));
 }
 
 async function bundle(folder) {
   await rm(path.join(folder, 'assets'), { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
   for (const file of await readdir(folder)) if (file.endsWith('.tgz')) await rm(path.join(folder, file));
-  const bundled = [];
+  const bundled = [...pdfjs.inputs];
   for (const [name, target] of Object.entries(PAGES)) bundled.push(...(await bundlePage(name, target, folder)));
   for (const part of ['', WHOLE]) await cp(path.join(folder, part, PAGES.board), path.join(folder, part, ENCRYPTED));
   const fonts = await readFile(path.join(here, 'board/fonts_license.txt'), 'utf8');
-  await writeFile(path.join(folder, 'licenses.txt'), `${await licensesOf(bundled, here)}\n\n${fonts}`);
+  const licenses = await licensesOf(bundled, here, await pdfjsLicenses());
+  await writeFile(path.join(folder, 'licenses.txt'), `${licenses}\n\n${fonts}`);
+  await mkdir(path.join(folder, pdfjs.folder));
+  for (const [name, bytes] of pdfjs.files) await writeFile(path.join(folder, pdfjs.folder, name), bytes);
   await cp(FONTS, path.join(folder, 'assets/fonts'), { recursive: true, filter: (file) => !LEFT_OUT.test(file) });
   await build({ ...common, entryPoints: { inkmesh: 'client/inkmesh.js' }, outdir: folder });
   const worker = { entryPoints: { offline: 'common/offline_worker.js' }, format: 'iife', minify: true };

@@ -18,6 +18,8 @@ const CONTENT_TYPES = {
   '.txt': 'text/plain; charset=utf-8',
   '.py': 'text/plain; charset=utf-8',
   '.tgz': 'application/gzip',
+  '.bcmap': 'application/octet-stream',
+  '.pfb': 'application/octet-stream',
 };
 const COMPRESSED = new Set(['.woff2', '.tgz']);
 

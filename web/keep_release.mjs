@@ -15,6 +15,8 @@ const PACKED = '.br';
 const COMPRESSED = /\.(woff2|tgz)$/;
 /** The end of the name of a package that was released with a hash in its version. */
 const MARKED = /-dev-[0-9a-f]{8}\.tgz$/;
+/** 2 MB that keep their addresses until PDF.js changes. Then a page that is still open offers to reload before it takes a PDF. */
+const PDFJS = /^assets\/pdfjs-\w+\//;
 
 /** The paths of all files below a folder, relative to it. */
 export async function filesBelow(folder) {
@@ -49,7 +51,7 @@ async function keep(folder) {
   const files = await ownFiles(folder);
   await rm(KEPT, { recursive: true, force: true });
   // The other files have the same names in each release. These have a hash or a version in their names.
-  for (const file of files.filter((name) => /^assets\/|\.tgz$/.test(name))) {
+  for (const file of files.filter((name) => /^assets\/|\.tgz$/.test(name) && !PDFJS.test(name))) {
     const target = path.join(KEPT, file);
     const bytes = await readFile(path.join(folder, file));
     await mkdir(path.dirname(target), { recursive: true });

@@ -1,7 +1,7 @@
 import { readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 
-const MIT = `Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated documentation files
+export const MIT = `Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated documentation files
 (the "Software"), to deal in the Software without restriction, including without limitation the rights to use, copy, modify, merge,
 publish, distribute, sublicense, and/or sell copies of the Software, and to permit persons to whom the Software is furnished to do
 so, subject to the following conditions:
@@ -18,13 +18,14 @@ WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`;
  *
  * @param {Iterable<string>} files Paths of bundled files, relative to `folder`.
  * @param {string} folder
+ * @param {string[]} others Further licenses, each with its heading.
  * @returns {Promise<string>}
  */
-export async function licensesOf(files, folder) {
+export async function licensesOf(files, folder, others) {
   const packages = new Set([...files].map((file) => file.match(/^.*node_modules\/(?:@[^/]+\/)?[^/]+/)?.[0]));
   packages.delete(undefined);
   const texts = await Promise.all([...packages].sort().map((name) => licenseOf(path.join(folder, name))));
-  return texts.join(`\n\n${'-'.repeat(80)}\n\n`);
+  return [...texts, ...others].join(`\n\n${'-'.repeat(80)}\n\n`);
 }
 
 async function licenseOf(home) {

@@ -1,8 +1,8 @@
 // The board that every node serves at `/`: Excalidraw with the hook of inkmesh-excalidraw.
 import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
-import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
-import { addressOf, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { Excalidraw, Footer, WelcomeScreen } from '@excalidraw/excalidraw';
+import { addressOf, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
 import { Reachable } from '../common/reachable.js';
@@ -11,25 +11,27 @@ import { language, loadTexts } from '../common/texts.js';
 import { chooseTheme, currentTheme, watchTheme } from '../common/theme.js';
 import { Context } from './board_context.js';
 import { Cover } from './cover.jsx';
-import { EncryptedBoard, Explanation, NewEncryptedBoard } from '../encrypted/board.jsx';
+import { EncryptedBoard, Explanation } from '../encrypted/board.jsx';
 import { encryption } from '../encrypted/page.js';
-import { Icon } from './icon.jsx';
 import { drawByKeyboard } from './keyboard.js';
 import { Library } from './library.js';
-import { useNewBoard } from './new_boards.js';
+import { Menu } from './menu.jsx';
 import { Nodes } from './nodes.jsx';
 import { useOpenedFile } from './opened_file.js';
 import { OwnWords } from './own_words.js';
 import { useInkmesh } from '../excalidraw/index.js';
-import { HistoryEntry } from '../history/menu.jsx';
+import { takeDrops } from './pdf/inputs.js';
+import { usePensDown } from './pens_down.js';
 import { previewOf } from './preview.js';
+import { boardSheets } from './print/board_sheets.js';
+import { installPrinting } from './print/paper.js';
 import { rescueShapes } from './rescue.js';
 import { keepView, recallView } from './view.js';
 
 const FONTS_MS = 3_000; // after the board has opened
 
 const home = homeAddress();
-const address = readAddressOrExplain();
+const address = readAddress(location.search, Boolean(encryption));
 const kind = encryption ? 'encrypted' : 'board';
 const credential = new Credential(kind, address.board);
 const pad = addressOf(`${home}pad${location.search}`, address.board, credential.link);
@@ -53,15 +55,6 @@ const texts = await loadTexts();
 const place = { kind, name: address.board, token: credential.listed, key: encryption?.layer?.key, stay: address.stay };
 const frame = new Frame(texts, place, credential, linkWith);
 document.body.prepend(frame.header.element);
-
-function readAddressOrExplain() {
-  try {
-    return readAddress(location.search, Boolean(encryption));
-  } catch (error) {
-    document.getElementById('board').textContent = error.message;
-    throw error;
-  }
-}
 
 // The editor's own shortcut would change only its canvas.
 addEventListener(
@@ -141,9 +134,11 @@ function Board({ replace, layer }) {
   const [, showLinks] = useReducer((times) => times + 1, 0);
   links.changed = showLinks;
   useEffect(() => frame.on('access', showLinks), []);
-  const [newBoard, newEncrypted] = [useNewBoard(frame, false), useNewBoard(frame, true)];
   connected = isLive ? client.state.url : undefined;
   const readOnly = props.viewModeEnabled === true;
+  const isWatching = usePensDown(frame, excalidraw);
+  const print = usePrinting(excalidraw);
+  useEffect(() => excalidraw && takeDrops(excalidraw, texts), [excalidraw]);
   const hasUnstoredFile = useOpenedFile(address.channel, { excalidraw, state, readOnly, frame, texts });
   useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile });
   useFonts(isLive);
@@ -159,6 +154,7 @@ function Board({ replace, layer }) {
       <div className="board" inert={covering !== undefined}>
         <Excalidraw
           {...props}
+          viewModeEnabled={readOnly || isWatching || undefined}
           excalidrawAPI={(given) => {
             api.current = given;
             setExcalidraw(given);
@@ -187,25 +183,7 @@ function Board({ replace, layer }) {
           aiEnabled={false}
           UIOptions={UI_OPTIONS}
         >
-          <MainMenu>
-            <MainMenu.DefaultItems.Export />
-            <MainMenu.DefaultItems.SaveAsImage />
-            <MainMenu.DefaultItems.SearchMenu />
-            <HistoryEntry />
-            <MainMenu.DefaultItems.ClearCanvas />
-            <MainMenu.DefaultItems.Help />
-            <MainMenu.Separator />
-            {newBoard && <NewBoard at={forSelf(home)} {...newBoard} />}
-            {newEncrypted && <NewEncryptedBoard home={forSelf(home)} token={newEncrypted.token} />}
-            {!encryption && (
-              <MainMenu.ItemLink icon={<Icon name="pad" />} href={forSelf(pad)}>
-                {texts.pad}
-              </MainMenu.ItemLink>
-            )}
-            <MainMenu.Separator />
-            <MainMenu.DefaultItems.ToggleTheme allowSystemTheme theme={choice} onSelect={chooseTheme} />
-            <MainMenu.DefaultItems.ChangeCanvasBackground />
-          </MainMenu>
+          <Menu place={place} home={forSelf(home)} pad={forSelf(pad)} themeChoice={choice} print={print} />
           <WelcomeScreen>
             <WelcomeScreen.Hints.MenuHint />
             <WelcomeScreen.Hints.ToolbarHint />
@@ -237,6 +215,17 @@ function Board({ replace, layer }) {
 function reload(href) {
   if (href === pageAddress().href) location.reload();
   else location.assign(href);
+}
+
+/** Returns the function that opens the browser's print dialog. */
+function usePrinting(excalidraw) {
+  const printing = useRef();
+  useEffect(() => {
+    if (!excalidraw) return undefined;
+    printing.current = installPrinting(frame, () => boardSheets(excalidraw, texts));
+    return printing.current.end;
+  }, [excalidraw]);
+  return () => printing.current.print();
 }
 
 /** Loads all fonts of the editor once the board is open. The page's node may be gone when somebody chooses one. */
@@ -306,16 +295,6 @@ function useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile
       focus();
     });
   }, [excalidraw]);
-}
-
-/** It is made anew whenever the menu opens, so each use leads to another board. */
-function NewBoard({ at, prefix, token }) {
-  const href = addressOf(at + location.search, prefix + newName(), token);
-  return (
-    <MainMenu.ItemLink icon={<Icon name="new" />} href={href}>
-      {texts.newBoard}
-    </MainMenu.ItemLink>
-  );
 }
 
 /** The board, or what a part of it shows in its place. */

@@ -3,6 +3,8 @@ import { useEffect, useState } from 'react';
 import { dropFile, titleOf, waitingFile } from '../boards/opened_file.js';
 import { addFile } from '../excalidraw/add_file.js';
 import { readDrawing } from '../excalidraw/drawing_file.js';
+import { addPdfs } from './pdf/inputs.js';
+import { isPdf } from './pdf/is_pdf.js';
 
 const LOADING_MS = 50; // between two looks at whether the editor has loaded
 
@@ -16,9 +18,13 @@ const LOADING_MS = 50; // between two looks at whether the editor has loaded
  * @param {import('../common/texts.js').Texts} texts
  */
 async function addMissing(excalidraw, file, texts) {
+  while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
+  if (await isPdf(file)) {
+    await addPdfs(excalidraw, [file], texts, 'opened');
+    return;
+  }
   const drawing = await readDrawing(file);
   if (!drawing) throw new Error(texts.notADrawing);
-  while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
   const present = new Map(excalidraw.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
   const elements = drawing.elements.map((element) => present.get(element?.id) ?? element);
   const appState = excalidraw.getAppState().viewBackgroundColor === '#ffffff' ? drawing.appState : {};

@@ -1,6 +1,7 @@
 // What the start page shows of a board.
 import { exportToCanvas } from '@excalidraw/excalidraw';
 import { THUMBNAIL_PX } from '../boards/visit.js';
+import { isPage } from './pdf/pages.js';
 
 /** More would take long, and smaller ones could not be seen. */
 const ELEMENTS_MAX = 300;
@@ -20,8 +21,9 @@ export async function previewOf(api, withWords) {
   /** @param {typeof shown} elements @returns {Promise<HTMLCanvasElement>} */
   const paint = (elements) =>
     exportToCanvas({ elements, files, appState: { exportBackground: false }, maxWidthOrHeight: THUMBNAIL_PX });
-  /** The editor inverts SVG images with the drawing. @param {typeof shown[0]} element */
-  const isPhoto = (element) => element.type === 'image' && files[element.fileId]?.mimeType.includes('svg') === false;
+  /** The editor inverts SVG images and pages of PDFs with the drawing. @param {typeof shown[0]} element */
+  const isPhoto = (element) =>
+    element.type === 'image' && !isPage(element) && files[element.fileId]?.mimeType.includes('svg') === false;
   const canvas = await paint(shown);
   let photos;
   if (shown.some(isPhoto)) {

@@ -22,6 +22,7 @@ import { rescueLines } from './rescue.js';
 import { Status } from './status.js';
 import { Tools } from './tools.js';
 import { View } from './view.js';
+import { installPaperMenu } from './whole_picture.js';
 
 /** In place of the history's words for shapes. */
 const LINES = {
@@ -104,6 +105,7 @@ async function start() {
   frame.gate.rescue = () => rescueLines(frame.unsaved());
   frame.follow(drawing);
   frame.visit.preview = () => previewOf(drawing);
+  frame.on('watching', () => hand.end());
   frame.on('look', (look) => drawing.client.rename(look));
   frame.on('done', () => $('stage').focus({ focusVisible: false }));
   frame.on('goTo', (person) => people.goTo(person));
@@ -113,11 +115,23 @@ async function start() {
     const { client, subscription } = drawing;
     const { title, unsaved, makeRoom } = frame;
     openHistory(
-      { client, channel, subscription, credential, title, unsaved, makeRoom, ...inWords, readOnly: !status.mayDraw },
+      {
+        client,
+        channel,
+        subscription,
+        credential,
+        title,
+        unsaved,
+        makeRoom,
+        frame,
+        ...inWords,
+        readOnly: !status.mayDraw,
+      },
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
   };
   frame.header.actions.append(iconButton('history', texts.history, { onclick: showHistory }));
+  installPaperMenu({ drawing, frame, texts, say: (text) => status.say(text) });
   installHook({ drawing, picture, live, view });
 }
 

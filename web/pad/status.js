@@ -44,6 +44,7 @@ export class Status {
     for (const event of ['state', 'ack', 'offline']) client.on(event, show);
     for (const event of ['state', 'live', 'refused']) subscription.on(event, show);
     for (const event of ['changed', 'refused']) drawing.on(event, show);
+    frame.on('watching', show);
     elements.elsewhere.querySelector('button').addEventListener('click', () => {
       this.#knowsShapes = true;
       show();
@@ -52,7 +53,7 @@ export class Status {
   }
 
   get mayDraw() {
-    return !this.#readOnly && !['refused', 'deleted'].includes(this.#connection);
+    return !this.#readOnly && !this.#frame.isWatching && !['refused', 'deleted'].includes(this.#connection);
   }
 
   /** Shows a message for some seconds. */

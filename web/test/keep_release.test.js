@@ -18,6 +18,8 @@ test('the next release also has the parts of pages and the npm packages of this 
   for (const folder of [first, next]) await mkdir(path.join(folder, 'assets'), { recursive: true });
   await writeFile(path.join(first, 'index.html'), 'the page of the first release');
   await writeFile(path.join(first, 'assets/main-AAAA.js'), 'its script');
+  await mkdir(path.join(first, 'assets/pdfjs-0a1b2c3d'));
+  await writeFile(path.join(first, 'assets/pdfjs-0a1b2c3d/worker.js'), 'too large to keep');
   await writeFile(path.join(first, 'inkmesh-client-1.0.0.tgz'), Buffer.from([31, 139, 0, 255]));
   await symlink('inkmesh-client-1.0.0.tgz', path.join(first, 'inkmesh-client.tgz'));
   await writeFile(path.join(first, 'inkmesh-socketio-1.0.0-dev-5f3a9c1e.tgz'), 'released with a hash');

@@ -24,7 +24,7 @@ async function open(page, path) {
 test('only people who may draw on the copy are offered an encrypted one', async () => {
   for (const [page, right, count] of [
     [eve, 'read', 0],
-    [ann, 'write', 2],
+    [ann, 'write', 1],
   ]) {
     await page.route('**/access*', (route) =>
       route.fulfill({ json: { auth: true, sign_in: 'off', anonymous: 'none' } }),

@@ -1,0 +1,60 @@
+// The ways in which a PDF comes to a board. The code that reads it is loaded only then.
+import { element } from '../../common/dom.js';
+
+/**
+ * @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api
+ * @typedef {import('../../common/texts.js').Texts} Texts
+ */
+
+/**
+ * Adds PDFs beside each other, and tells the person what went wrong.
+ *
+ * @param {Api} api
+ * @param {File[]} files
+ * @param {Texts} texts
+ * @param {string} [name] See addPdf().
+ */
+export async function addPdfs(api, files, texts, name) {
+  api.setToast(null);
+  const { addPdf } = await import('./add_pdf.js');
+  const messages = [];
+  for (const file of files) {
+    const message = await addPdf(api, file, texts, name);
+    if (!message) continue;
+    messages.push(files.length > 1 ? `${file.name}: ${message}` : message);
+    api.setToast({ message: messages.join('\n'), closable: true, duration: Infinity });
+  }
+}
+
+/** Opens the browser's file chooser. @param {Api} api @param {Texts} texts */
+export function choosePdfs(api, texts) {
+  document.getElementById('pdf-chooser')?.remove();
+  const accept = '.pdf,application/pdf';
+  const input = element('input', { id: 'pdf-chooser', type: 'file', accept, multiple: true, hidden: true });
+  input.addEventListener('change', () => void addPdfs(api, Array.from(input.files), texts));
+  document.body.append(input); // otherwise Safari may forget it while the chooser is open
+  input.click();
+}
+
+/**
+ * Takes the PDFs that are dropped on the editor. In the view mode, it keeps all drops from the editor, which would take them.
+ *
+ * @param {Api} api
+ * @param {Texts} texts
+ * @returns {() => void} Ends it.
+ */
+export function takeDrops(api, texts) {
+  /** @param {DragEvent} event */
+  const take = (event) => {
+    const isPdf = (/** @type {File} */ { name, type }) => type === 'application/pdf' || /\.pdf$/i.test(name);
+    const pdfs = Array.from(event.dataTransfer.files).filter(isPdf);
+    const { viewModeEnabled } = api.getAppState();
+    if (pdfs.length === 0 && !viewModeEnabled) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (!viewModeEnabled) void addPdfs(api, pdfs, texts);
+  };
+  const board = document.getElementById('board');
+  board.addEventListener('drop', take, true);
+  return () => board.removeEventListener('drop', take, true);
+}

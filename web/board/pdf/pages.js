@@ -1,0 +1,58 @@
+// The pages of a PDF on a board: locked images that have their number in `customData.pdfPage`.
+
+const PIXELS_PER_POINT = 200 / 72;
+/** From a little less than A4 to A3. Slides and scans often name a size that no paper has. */
+const [AREA_MIN_PX, AREA_MAX_PX] = [3e6, 8e6];
+const SIDE_MAX_PX = 8_192;
+const UNITS_PER_PIXEL = 0.72; // A4 is then as wide as a laptop's window, and the pen is fine enough to write between lines
+const GAP = 80; // between two pages
+const DISTANCE = 240; // from what the board has already
+const [MARGIN_PX, TOP_PX] = [16, 140]; // the header and the tools are above the first page
+
+/** @typedef {{width: number, height: number}} Size */
+
+/** @param {{type: string, customData?: Record<string, unknown>}} element */
+export const isPage = ({ type, customData }) => type === 'image' && Boolean(customData?.pdfPage);
+
+/**
+ * The size of a page's image. It fits into the canvas of every supported browser.
+ *
+ * @param {Size} page In points.
+ * @returns {Size}
+ */
+export function pixelsOf({ width, height }) {
+  const area = Math.min(Math.max(width * height * PIXELS_PER_POINT ** 2, AREA_MIN_PX), AREA_MAX_PX);
+  const scale = Math.min(Math.sqrt(area / width / height), SIDE_MAX_PX / Math.max(width, height));
+  return { width: Math.max(Math.round(width * scale), 1), height: Math.max(Math.round(height * scale), 1) };
+}
+
+/**
+ * The elements of pages, one below the other. Each has the same id as its image.
+ *
+ * @param {Size[]} images In pixels.
+ * @param {string} name The start of the ids.
+ * @param {readonly number[]} [taken] Left, top, right and bottom of what the board has already.
+ */
+export function layOut(images, name, taken) {
+  const x = taken ? Math.round(taken[2] + DISTANCE) : 0;
+  let next = taken ? Math.round(taken[1]) : 0;
+  return images.map((image, i) => {
+    const [id, y] = [`${name}-${i + 1}`, next];
+    const [width, height] = [image.width, image.height].map((side) => Math.ceil(side * UNITS_PER_PIXEL));
+    next += height + GAP;
+    const place = { x, y, width, height, locked: true };
+    return { id, type: 'image', fileId: id, status: 'saved', ...place, customData: { pdfPage: i + 1 } };
+  });
+}
+
+/**
+ * The editor's view of the top of a page, in its whole width.
+ *
+ * @param {{x: number, y: number, width: number}} page
+ * @param {number} windowWidth
+ */
+export function viewOf({ x, y, width }, windowWidth) {
+  const value = Math.min(Math.max((windowWidth - 2 * MARGIN_PX) / width, 0.1), 1);
+  const zoom = /** @type {import('@excalidraw/excalidraw/types').Zoom} */ ({ value });
+  return { scrollX: (windowWidth / value - width) / 2 - x, scrollY: TOP_PX / value - y, zoom };
+}

@@ -1,0 +1,56 @@
+// Printing, for boards and pads: while the browser prints, paper.css shows sheets in place of the page.
+import { element } from '../../common/dom.js';
+
+/** An outline like those of `ICONS` in common/dom.js. */
+export const PRINTER = 'M7 9V4h10v5M7 17H4V9h16v8h-3M7 14h10v6H7z';
+
+/**
+ * @typedef {object} Sheet
+ * @property {SVGSVGElement | HTMLCanvasElement} picture It is scaled to fit the paper.
+ * @property {boolean} isWide
+ * @property {string} [note] Printed in a corner.
+ */
+
+/**
+ * Takes over all ways to print.
+ *
+ * @param {import('../../common/frame.js').Frame} frame
+ * @param {() => Sheet[] | Promise<Sheet[]>} makeSheets It must wait for no timer, file or image, because the print command of the
+ *     browser's menu does not wait.
+ * @returns {{print: () => Promise<void>, end: () => void}} `print` opens the browser's dialog.
+ */
+export function installPrinting(frame, makeSheets) {
+  const paper = element('div', { id: 'paper' });
+  let isPrepared = false;
+  const fill = async () => {
+    const allowed = frame.gate.isShown ? [] : await makeSheets();
+    const sheets = allowed.map(({ picture, isWide, note }) =>
+      element('div', { className: isWide ? 'sheet wide' : 'sheet' }, picture, note ? element('p', {}, note) : ''),
+    );
+    paper.replaceChildren(...sheets);
+    document.body.append(paper);
+  };
+  const print = async () => {
+    await fill(); // within print(), promises do not continue
+    isPrepared = true;
+    window.print();
+    isPrepared = false;
+  };
+  /** Excalidraw would swallow the shortcut. @param {KeyboardEvent} event */
+  const printByKey = (event) => {
+    if (event.key !== 'p' || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    event.stopPropagation();
+    void print();
+  };
+  const ending = new AbortController();
+  const { signal } = ending;
+  addEventListener('keydown', printByKey, { capture: true, signal });
+  // The sheets stay until the next print, because phones lay them out again after `afterprint`.
+  addEventListener('beforeprint', () => void (isPrepared || fill()), { signal });
+  const end = () => {
+    ending.abort();
+    paper.remove();
+  };
+  return { print, end };
+}
