@@ -27,7 +27,7 @@ export class DrawingSetting {
   get pending() {
     const ack = this.#own?.ack;
     if (ack && (ack.removed || this.#drawing.subscription.cursor[ack.origin] >= ack.seq)) this.#own = undefined;
-    return this.#own;
+    return this.#own ?? this.#drawing.waiting.findLast(this.#isSetting);
   }
 
   /** In painting order. */

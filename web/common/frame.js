@@ -66,8 +66,8 @@ export class Frame {
   #fullPanel;
   /** Why the changes that wait have found no room. @type {import('./full_words.js').Full | undefined} */
   #full;
-  /** Set by follow(). @type {import('../client/editor.js').Editor | undefined} */
-  #drawing;
+  /** @type {(() => Promise<boolean>) | undefined} */
+  #makeRoom;
   #placeholder;
   /** The address of the start page. */
   #start;
@@ -237,15 +237,15 @@ export class Frame {
     return links.mayAdminister && !links.isEverybodyAdmin && counts && !this.#shown[0].readOnly;
   }
 
-  /** Opens the dialog "Make room". Undefined unless this person may use it. @returns {(() => Promise<boolean>) | undefined} */
+  /** Opens the dialog "Make room". Undefined unless this person may use it. */
   get makeRoom() {
-    if (!this.#drawing || !this.links.mayAdminister) return undefined;
-    const { client, channel } = this.#drawing;
-    const token = () => this.credential.strongest();
-    return async () => {
-      const { makeRoom } = await import('../history/make_room.js');
-      return makeRoom(this.#texts, { client, channel, token, unsaved: this.unsaved });
-    };
+    return this.links.mayAdminister ? this.#makeRoom : undefined;
+  }
+
+  /** @param {() => Promise<boolean>} action Opens the page's dialog "Make room", and returns whether something was removed. */
+  offerRoom(action) {
+    this.#makeRoom = action;
+    this.showState(...this.#shown);
   }
 
   get #hasUnsaved() {
@@ -362,7 +362,7 @@ export class Frame {
     const title = new DrawingTitle(drawing);
     const showTitle = () => this.showTitle(title.value, subscription.complete);
     this.on('rename', (wanted) => {
-      title.rename(wanted);
+      title.rename(wanted, this.look.name);
       showTitle();
     });
     title.watch(showTitle);
@@ -408,7 +408,11 @@ export class Frame {
       import('./guest_changes.js')
         .then(({ sendGuestChanges }) => sendGuestChanges(credential))
         .catch((error) => console.warn("inkmesh: a guest's changes still wait:", error));
-    this.#drawing = drawing;
+    this.offerRoom(async () => {
+      const { makeRoom } = await import('../history/make_room.js');
+      const token = () => credential.strongest();
+      return makeRoom(this.#texts, { client, channel: drawing.channel, token, unsaved: this.unsaved });
+    });
   }
 
   /** @param {import('../client/editor.js').Editor} drawing */

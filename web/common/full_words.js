@@ -17,7 +17,7 @@ export function sizeInWords(bytes, language) {
  * Why changes wait, and what this person can do.
  *
  * @param {Full} full
- * @param {{mayMakeRoom: boolean, isText: boolean}} person `mayMakeRoom`: with that dialog, which texts do not have.
+ * @param {{mayMakeRoom: boolean, isText: boolean}} person `mayMakeRoom`: with that dialog.
  * @param {import('./texts.js').Texts} texts
  * @param {string} language
  * @returns {{why: string, advice: string, mayMakeRoom: boolean}}
@@ -25,8 +25,8 @@ export function sizeInWords(bytes, language) {
 export function fullInWords({ limit }, { mayMakeRoom, isText }, texts, language) {
   if (limit === undefined) return { why: texts.fullServer, advice: texts.tellAdministrator, mayMakeRoom: false };
   const why = texts.fullDrawing.replace('{n}', sizeInWords(limit, language));
-  if (mayMakeRoom) return { why, advice: '', mayMakeRoom };
-  return { why, advice: isText ? texts.shortenText : texts.tellOwner, mayMakeRoom };
+  const advice = [isText && texts.shortenText, !mayMakeRoom && texts.tellOwner].filter(Boolean).join(' ');
+  return { why, advice, mayMakeRoom };
 }
 
 /**

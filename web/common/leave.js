@@ -9,6 +9,7 @@ import { element, icon } from './dom.js';
 import { noteLeft, wasLeft } from './left.js';
 import { forgetName } from './look.js';
 import { currentPerson, watchPerson } from './session.js';
+import { stopKeepingViews } from './views.js';
 
 /** As in board/library.js. */
 const LIBRARY = 'excalidraw library';
@@ -28,6 +29,7 @@ const FORGET_MS = 10_000;
 /** Keeps the page from showing or storing anything more, and from asking about changes that the person has given up. */
 function silencePage() {
   document.documentElement.style.display = 'none';
+  stopKeepingViews();
   for (const type of ['beforeunload', 'pagehide', 'visibilitychange'])
     addEventListener(type, (event) => event.stopImmediatePropagation(), true);
 }

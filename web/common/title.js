@@ -24,7 +24,7 @@ export function cleanTitle(title) {
 export const titleData = (title) => ({ title: cleanTitle(title), gone: [] });
 
 /** @param {{data?: any}} stroke */
-const isTitle = ({ data }) => typeof data?.title === 'string' && Array.isArray(data.gone);
+export const isTitle = ({ data }) => typeof data?.title === 'string' && Array.isArray(data.gone);
 
 /** The title of one drawing. The last one counts, and this client's own counts at once. Renaming is not part of undo. */
 export class DrawingTitle extends DrawingSetting {
@@ -38,8 +38,8 @@ export class DrawingTitle extends DrawingSetting {
     return cleanTitle((this.pending ?? this.stored.at(-1))?.data.title);
   }
 
-  /** @param {string} title */
-  rename(title) {
-    this.publish(titleData(title));
+  /** @param {string} title @param {string} [by] The person's name, for the history. */
+  rename(title, by) {
+    this.publish({ ...titleData(title), by });
   }
 }

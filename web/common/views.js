@@ -3,6 +3,7 @@ import { idOf } from '../boards/entries.js';
 import { recall, remember } from './memory.js';
 
 const VIEWS_MAX = 200;
+let isStopped = false;
 
 /**
  * @typedef {import('../boards/entries.js').Place} Place
@@ -17,6 +18,12 @@ export function lastView(place) {
 
 /** @param {Place} place @param {View | undefined} view Undefined removes it. */
 export function setLastView(place, view) {
+  if (view && isStopped) return;
   const others = Object.entries(recall('views')).filter(([id]) => id !== idOf(place));
   remember('views', { ...Object.fromEntries(others.slice(1 - VIEWS_MAX)), [idOf(place)]: view });
+}
+
+/** This page stores no more views. Editors store them with a delay, which may end after the drawing is forgotten. */
+export function stopKeepingViews() {
+  isStopped = true;
 }

@@ -89,7 +89,7 @@ it('pens down holds for a guest who reconnects or reloads, saves what waits, and
   await until('his line is saved', async () => (await usersOfLines(pad)).length === 1);
   assert.equal(await pupil.page.getByLabel('Title').isEditable(), false);
 
-  const down = async () => (await stored(pad)).find(({ data, user }) => data?.pens === 'down' && user);
+  const down = async () => (await stored(pad)).findLast(({ data, user }) => data?.pens === 'down' && user);
   const { origin, seq } = await down();
   await publish(pad, { data: { pens: 'up', gone: [] }, removes: { [origin]: [[seq, seq]] } });
   await until('her page has restored the stroke', async () => (await down())?.seq > seq);
@@ -98,6 +98,24 @@ it('pens down holds for a guest who reconnects or reloads, saves what waits, and
   await teacher.page.getByRole('button', { name: 'Pens down', pressed: true }).click();
   await notice(pupil).waitFor({ state: 'detached' });
   assert.equal(await pupil.page.getByLabel('Title').isEditable(), true);
+});
+
+it('pens down holds on an encrypted board for a guest who opens it again while no node answers', async () => {
+  await teacher.visit(`${node.http}/encrypted#new=empty`);
+  await button(teacher.page, 'Pens down').click();
+  await teacher.saved();
+  const channel = `drawing_u::${new URL(teacher.page.url()).searchParams.get('board')}`;
+  const link = `${teacher.page.url()}&token=${await makeLink(node, ann.token, { channel, right: 'write', keep_history: true })}`;
+  await pupil.visit(link);
+  await notice(pupil).waitFor();
+  await until('the copy is kept', async () => (await allStored(pupil)).includes('sealed'));
+  await pupil.leave();
+  const page = await pupil.context.newPage();
+  await page.routeWebSocket(/./, (socket) => socket.close());
+  await page.route(/\/(status|access|welcome|channels)\b/, (route) => route.abort());
+  await page.goto(link);
+  await notice({ page }).waitFor();
+  await page.close();
 });
 
 it('a colleague has his name and the mark, which a guest of the same name lacks; he outlives his sign-in, but not a reset', async () => {
@@ -142,6 +160,25 @@ it('a colleague has his name and the mark, which a guest of the same name lacks;
   await colleague.context.close();
 });
 
+it('a colleague continues in a text with the link when his token is refused, and signing out closes it', async () => {
+  const text = await drawingOf('text?room=', 'colleague');
+  const colleague = await BoardWindow.lean(browser);
+  const { page } = colleague;
+  await signIn(colleague, await invite(cluster, 'cem'));
+  await open(colleague, text.link);
+  await page.locator('#avatars [title="cem"]').waitFor();
+  await page.evaluate(() => globalThis.inkmesh.provider.on('synced', () => (globalThis.isSyncedAgain = true)) && undefined);
+  await revokePerson(cluster, 'cem');
+  await page.waitForFunction(() => globalThis.isSyncedAgain);
+  await saved(page);
+
+  const other = await colleague.context.newPage();
+  await other.goto(`${node.http}/healthz`);
+  await other.evaluate(() => localStorage.setItem('inkmesh.session', JSON.stringify({ isSignedOut: true })));
+  await page.waitForURL(`${node.http}/boards`);
+  await colleague.context.close();
+});
+
 for (const [kind, path] of [['board', '?board='], ['text', 'text?room=']]) {
   it(`${kind}: after Leave, the browser has neither it nor the name, other tabs close it, and Back does not open it`, async () => {
     const drawing = await drawingOf(path, `left-${kind}`);
@@ -183,7 +220,7 @@ for (const [kind, path] of [['board', '?board='], ['text', 'text?room=']]) {
     });
     await page.waitForFunction((href) => !globalThis.isBeforeBack && location.href === href, door);
     const all = await allStored(guest);
-    assert.deepEqual([drawing.name, drawing.token, 'Timothy', 'unsent', 'his-item'].filter((secret) => all.includes(secret)), []);
+    assert.deepEqual([drawing.name, drawing.token, 'Timothy', 'unsent', 'his-item'].filter((secret) => all.includes(secret)), [], all);
 
     await open(guest, drawing.link);
     await button(page, 'Your name?').waitFor();
