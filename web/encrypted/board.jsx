@@ -1,33 +1,8 @@
-// Encrypted boards on the board's page: entries of the menu, and what people must know.
+// Encrypted boards on the board's page: what people must know.
 import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
-import { MainMenu } from '@excalidraw/excalidraw';
 import { useBoard } from '../board/board_context.js';
-import { Icon } from '../board/icon.jsx';
-import { offer, takeOver } from './copy.js';
-import { encryption, newBoardAddress, reading } from './page.js';
-
-/** @param {{home: string, token?: string}} properties `home`: the address of the node's pages. */
-export function NewEncryptedBoard({ home, token }) {
-  const { excalidraw, frame, texts, readOnly } = useBoard();
-  // Where the right to create boards is unknown, the copy of a reader would probably stay empty.
-  const mayCopy = !readOnly || token !== undefined || frame.links.access !== undefined;
-  const copy = () => {
-    offer(excalidraw, frame.title);
-    window.open(newBoardAddress(home, token, true));
-  };
-  return (
-    <>
-      <MainMenu.ItemLink icon={<Icon name="encrypted" />} href={newBoardAddress(home, token)}>
-        {texts.newEncryptedBoard}
-      </MainMenu.ItemLink>
-      {mayCopy && (
-        <MainMenu.Item icon={<Icon name="copy" />} onSelect={copy}>
-          {texts.encryptedCopy}
-        </MainMenu.Item>
-      )}
-    </>
-  );
-}
+import { takeOver } from './copy.js';
+import { encryption, reading } from './page.js';
 
 /** What people must know of an encrypted board. Shows nothing on others. */
 export function EncryptedBoard() {
