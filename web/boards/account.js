@@ -1,7 +1,7 @@
-// Signing in and out, and what the start page shows of it: the person's name, or how to get in.
+// Signing in and out, and what the start page shows of it: the person's name, with the header's menu.
 import { homeAddress } from '../common/address.js';
 import { atMost } from '../common/at_most.js';
-import { element, icon } from '../common/dom.js';
+import { element } from '../common/dom.js';
 import {
   acceptInvitation,
   currentPerson,
@@ -12,16 +12,14 @@ import {
   takeReturnAddress,
 } from '../common/session.js';
 import { hasExpired } from '../common/token.js';
-import { headingOf, withName } from './cards.js';
+import { withName } from './cards.js';
 import { confirmAction, openMenu } from './dialog.js';
-import { allEntries } from './entries.js';
 import { ownIcon } from './icons.js';
 import { syncList } from './list_sync.js';
-import { findUnsaved, removeAllOf } from './local_copies.js';
+import { removeAllOf } from './local_copies.js';
+import { warningsAbout } from './warnings.js';
 
-const READ_MS = 10_000; // a frozen tab can lock the databases
 const SYNC_MS = 3_000; // how long a question waits for her list to reach the nodes
-const NAMED_MAX = 3; // boards in a warning
 
 /** @typedef {import('../common/session.js').Person} Person */
 
@@ -32,7 +30,7 @@ export class Account {
 
   /**
    * @param {import('../common/texts.js').Texts} texts
-   * @param {{say: (text: string) => void, refresh: () => Promise<void>}} page
+   * @param {{say: (text: string) => void, refresh: () => Promise<void>, menuItems: () => import('./dialog.js').MenuItem[]}} page
    */
   constructor(texts, page) {
     this.#texts = texts;
@@ -79,43 +77,21 @@ export class Account {
       await signInByProxy().catch((error) => console.info('inkmesh: not signed in:', error.message));
   }
 
-  /** @param {import('./rights.js').Rights} rights */
-  show(rights) {
+  /** Shows the header's menu. */
+  show() {
     const texts = this.#texts;
     const person = currentPerson();
-    const door = document.getElementById('door');
-    door.hidden = Boolean(person || !rights.hasSignIn || rights.newPlace('board').token);
-    const shown = JSON.stringify([person?.id, person?.name, rights.cluster.sign_in]);
+    const shown = JSON.stringify([person?.id, person?.name]);
     if (shown === this.#shown) return;
     this.#shown = shown;
     document.body.classList.toggle('signed-in', Boolean(person));
-    document.getElementById('account').replaceChildren(...(person ? [this.#buttonOf(person)] : []));
-    /** @param {Element} picture @param {string} heading @param {...Node} parts */
-    const way = (picture, heading, ...parts) => element('div', {}, element('h2', {}, picture, heading), ...parts);
-    const signIn =
-      rights.cluster.sign_in === 'proxy'
-        ? element('a', { className: 'control primary', href: `${homeAddress()}sign-in` }, texts.signIn)
-        : element('p', {}, texts.doorInvitation);
-    door.replaceChildren(
-      way(ownIcon('person'), texts.doorCreate, signIn),
-      way(icon('board'), texts.doorJoin, element('p', {}, texts.doorLink)),
-    );
-  }
-
-  /** @param {Person} person */
-  #buttonOf(person) {
-    const texts = this.#texts;
-    const label = withName(texts.signedInAs, person.name);
-    const item = { label: texts.signOut, icon: ownIcon('signOut'), choose: () => void this.#signOut(person) };
-    const onclick = () => openMenu(button, label)([item]);
+    const label = person ? withName(texts.signedInAs, person.name) : texts.menu;
+    const leave = { label: texts.signOut, icon: ownIcon('signOut'), choose: () => void this.#signOut(person) };
+    const onclick = () => openMenu(button, label)([...this.#page.menuItems(), ...(person ? [leave] : [])]);
     const about = { className: 'control', title: label, ariaLabel: label, ariaHasPopup: 'dialog' };
-    const button = element(
-      'button',
-      { type: 'button', ...about, onclick },
-      ownIcon('person'),
-      element('bdi', {}, person.name),
-    );
-    return button;
+    const content = person ? [ownIcon('person'), element('bdi', {}, person.name)] : [ownIcon('menu')];
+    const button = element('button', { type: 'button', ...about, onclick }, ...content);
+    document.getElementById('account').replaceChildren(button);
   }
 
   /** @param {Person} person */
@@ -135,15 +111,7 @@ export class Account {
    * @param {Person} person
    * @param {{action: string, subject?: string, text: string}} question
    */
-  async #confirmLeaving(person, question) {
-    const texts = this.#texts;
-    const all = [texts.forgetUnsaved, texts.signOutKeys]; // if the entries cannot be read
-    const warnings = await atMost(READ_MS, this.#warningsFor(person), all).catch(() => all);
-    return confirmAction(texts, { ...question, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' });
-  }
-
-  /** @param {Person} person @returns {Promise<string[]>} */
-  async #warningsFor({ prefix }) {
+  async #confirmLeaving({ prefix }, question) {
     const texts = this.#texts;
     // The random name of a board that has not reached her list is only in this browser.
     const synced = syncList(prefix).then(
@@ -151,19 +119,8 @@ export class Account {
       () => false,
     );
     const isListed = await atMost(SYNC_MS, synced, false);
-    const unlisted = isListed ? [] : [texts.listOffline];
-    const [entries, isUnsaved] = await Promise.all([allEntries(prefix), findUnsaved()]);
-    /** @param {string} warning @param {typeof entries} affected */
-    const naming = (warning, affected) => {
-      const titles = affected.slice(0, NAMED_MAX).map((entry) => `\u2068${headingOf(entry, texts)}\u2069`);
-      return titles.length > 0 ? [`${warning} (${titles.join(', ')}${affected.length > NAMED_MAX ? ', …' : ''})`] : [];
-    };
-    const withKeys = entries.filter(({ key }) => key);
-    return [
-      ...naming(texts.forgetUnsaved, entries.filter(isUnsaved)),
-      ...naming(texts.signOutKeys, withKeys),
-      ...unlisted,
-    ];
+    const warnings = [...(await warningsAbout(prefix, texts)), ...(isListed ? [] : [texts.listOffline])];
+    return confirmAction(texts, { ...question, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' });
   }
 
   /** @param {Person} person @returns {Promise<boolean>} Whether it has succeeded. */

@@ -4,8 +4,8 @@ import { takePersonalTokens } from '../common/session.js';
 import { readToken } from '../common/token.js';
 
 /**
- * @returns {{token?: string, stay: boolean, invitation?: string, isBackFromProxy: boolean} | undefined} Undefined if the browser is
- *     sent on to another page.
+ * @returns {{token?: string, stay: boolean, invitation?: string, isBackFromProxy: boolean, isDamaged: boolean} | undefined}
+ *     Undefined if the browser is sent on to another page. `isDamaged`: common/address_repair.js has given up on a link.
  */
 export function readArrival() {
   const invited = takePersonalTokens();
@@ -20,11 +20,12 @@ export function readArrival() {
   }
   const invitation = invited?.token ?? secrets.get('sign-in') ?? undefined;
   const isBackFromProxy = secrets.has('signed-in');
-  if (query.has('door') || invitation !== undefined || isBackFromProxy) {
+  const isDamaged = secrets.has('damaged');
+  if (query.has('door') || invitation !== undefined || isBackFromProxy || isDamaged) {
     query.delete('door');
     showAddress(
       Object.assign(pageAddress(), { search: `${query}`, hash: token ? `${new URLSearchParams({ token })}` : '' }).href,
     );
   }
-  return { token, stay, invitation, isBackFromProxy };
+  return { token, stay, invitation, isBackFromProxy, isDamaged };
 }

@@ -98,7 +98,8 @@ export class CardMenu {
         await this.#removeDeleted(card);
       });
     } catch (error) {
-      if (error.name !== 'AbortError') say(`${failure} (${error.message})`);
+      if (error.code === 'pens_down') say(this.#texts.pensWatch);
+      else if (error.name !== 'AbortError') say(`${failure} (${error.message})`);
     }
     await refresh();
   }
@@ -113,8 +114,9 @@ export class CardMenu {
     const texts = this.#texts;
     const title = await askTitle(texts, { action: texts.rename, warnings: [] }, entry.title ?? '');
     if (title === undefined) return;
+    const isGuest = !this.#rights.allows(entry, 'admin');
     await withProgress(texts, texts.rename, async (progress) =>
-      (await editorOf(entry)).rename(await this.#withToken(entry, 'write'), title, progress),
+      (await editorOf(entry)).rename(await this.#withToken(entry, 'write'), title, progress, isGuest),
     );
     changed?.({ ...entry, title });
     for (const user of shownUsers())

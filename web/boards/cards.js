@@ -7,6 +7,7 @@ import { thumbnailOf } from './entries.js';
 import { ownIcon } from './icons.js';
 import { linkTo } from './links.js';
 import { timeOf } from './search.js';
+import { sketchWhenSeen } from './sketches.js';
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
@@ -41,14 +42,21 @@ export const withName = (text, name) => text.replace('{n}', () => name);
 /** @param {Entry} entry @param {string} [user] */
 function previewOf(entry, user) {
   const preview = element('div', { className: 'preview', ariaHidden: 'true' });
-  preview.append(entry.kind === 'text' && entry.words ? element('p', { dir: 'auto' }, entry.words) : icon(entry.kind));
-  if (entry.kind === 'text') return preview;
-  thumbnailOf(entry, user).then(
-    (layers) =>
-      layers.length > 0 &&
-      preview.replaceChildren(...layers.map((src) => element('img', { src, alt: '', decoding: 'async' }))),
-    (error) => console.warn('inkmesh: no thumbnail:', error),
-  );
+  /** @param {string | undefined} words @param {string[]} layers */
+  const show = (words, layers) => {
+    const images = layers.map((src) => element('img', { src, alt: '', decoding: 'async' }));
+    const otherwise = entry.kind === 'text' && words ? element('p', { dir: 'auto' }, words) : icon(entry.kind);
+    preview.replaceChildren(...(images.length > 0 ? images : [otherwise]));
+  };
+  const load = async () => {
+    const layers = entry.kind === 'text' ? [] : await thumbnailOf(entry, user);
+    if (layers.length > 0) return show(undefined, layers);
+    if (!user || entry.kind === 'encrypted' || (entry.kind === 'text' && entry.words)) return undefined;
+    const sketch = await sketchWhenSeen(preview, entry, user);
+    return sketch && show(sketch.words, sketch.src ? [sketch.src] : []);
+  };
+  show(entry.words, []);
+  load().catch((error) => console.warn('inkmesh: no thumbnail:', error));
   return preview;
 }
 

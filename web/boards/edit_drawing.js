@@ -4,6 +4,8 @@ import { InkmeshError } from '../client/errors.js';
 import { InkmeshClient } from '../client/inkmesh_client.js';
 import { channelOf, homeAddress } from '../common/address.js';
 import { learnOtherNodes } from '../common/calls.js';
+import { pensIn } from '../common/pens.js';
+import { ownerOf } from '../common/session.js';
 import { titleData } from '../common/title.js';
 import { encrypted, newKey } from '../encrypted/index.js';
 import { removesOf } from '../excalidraw/elements.js';
@@ -93,10 +95,12 @@ class Connection {
   }
 }
 
-/** @param {Place} place @param {string} title @param {Progress} progress */
-export function rename(place, title, { signal }) {
+/** @param {Place} place @param {string} title @param {Progress} progress @param {boolean} isGuest Pens down stops a guest. */
+export function rename(place, title, { signal }, isGuest) {
   return Connection.to(place, signal, async (drawing) => {
     const { strokes } = await drawing.read();
+    if (isGuest && pensIn(strokes, ownerOf(place.name) !== undefined) === 'down')
+      throw new InkmeshError('pens_down', 'the pens are down');
     await drawing.publish(titleData(title), removesOf(strokes.filter(isTitle)));
   });
 }

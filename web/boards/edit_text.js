@@ -1,5 +1,5 @@
 // Renames and duplicates texts without an editor, as edit_drawing.js does for boards. The start page loads this on demand.
-import { Doc, applyUpdate, encodeStateAsUpdate, encodeStateVector } from 'yjs';
+import { Doc, XmlText, applyUpdate, encodeStateAsUpdate, encodeStateVector } from 'yjs';
 import { InkmeshError } from '../client/errors.js';
 import { callNodes } from '../common/calls.js';
 import { cleanTitle } from '../common/title.js';
@@ -26,13 +26,28 @@ async function write(place, update, signal) {
   await callNodes('POST', pathOf(place), { token: place.token, body: /** @type {BodyInit} */ (update) });
 }
 
-/** @param {Place} place @param {number} bytesMax @returns {Promise<string>} Empty if it has none, or is larger. */
-export async function readTitle(place, bytesMax) {
+/** @param {Place} place @param {number} bytesMax @returns {Promise<Doc>} Empty if the text is larger. */
+async function readSmall(place, bytesMax) {
   const answer = await request(place);
-  if (Number(answer.headers.get('content-length')) <= bytesMax)
-    return cleanTitle((await documentIn(answer)).getMap('inkmesh').get('title'));
+  if (Number(answer.headers.get('content-length')) <= bytesMax) return documentIn(answer);
   await answer.body.cancel();
-  return '';
+  return new Doc();
+}
+
+/** @param {Place} place @param {number} bytesMax @returns {Promise<string>} Empty if it has none, or is larger. */
+export const readTitle = async (place, bytesMax) =>
+  cleanTitle((await readSmall(place, bytesMax)).getMap('inkmesh').get('title'));
+
+/** The beginning of a text, on one line. @param {Place} place @param {number} bytesMax @param {number} length */
+export async function readWords(place, bytesMax, length) {
+  const content = (await readSmall(place, bytesMax)).getXmlFragment('default');
+  let words = '';
+  for (const text of content.createTreeWalker((node) => node instanceof XmlText)) {
+    const runs = /** @type {{insert: unknown}[]} */ (/** @type {XmlText} */ (text).toDelta());
+    words += `${runs.map(({ insert }) => (typeof insert === 'string' ? insert : '')).join('')} `;
+    if (words.length >= length) break;
+  }
+  return words.replace(/\s+/g, ' ').trim().slice(0, length);
 }
 
 /** @param {Place} place @param {string} title @param {Progress} progress */

@@ -6,6 +6,7 @@ import { personalToken } from '../common/session.js';
 import { allRecords, changeEntries, currentUser } from './entries.js';
 import { pathOf } from './links.js';
 import { synchronize } from './list_merge.js';
+import { findUnsaved } from './local_copies.js';
 
 /** Of 1,000 strokes each. */
 const LIST_PAGES_MAX = 50;
@@ -76,6 +77,7 @@ async function syncNow(user, wasRefused = false) {
   /** @type {Parameters<typeof synchronize>[2]} */
   const device = {
     read: () => allRecords(user),
+    findUnsaved,
     // An answer that arrives after "Sign out" must not fill her database again.
     change: (places, change) =>
       changeEntries(places, (entry, place) => (currentUser() === user ? change(entry, place) : undefined), user),

@@ -1,4 +1,4 @@
-// "Save list" and "Load list" on the start page.
+// "Save list" and "Load list" in the start page's menu, and the advice to save it.
 import { element, icon } from '../common/dom.js';
 import { saveFile } from '../common/files.js';
 import { count } from '../common/mark.js';
@@ -12,14 +12,18 @@ export class ListTools {
   #loaded;
   /** Says what is only in this browser. */
   hint = element('p', { className: 'hint' });
-  #result = element('p', { id: 'list-result', role: 'status' });
+  /** @type {import('./dialog.js').MenuItem[]} */
+  items;
+  #result;
 
   /**
-   * @param {HTMLElement} place
+   * @param {HTMLElement} place For the advice.
+   * @param {HTMLElement} result
    * @param {import('../common/texts.js').Texts} texts
    * @param {() => Promise<void>} loaded Shows the changed list.
    */
-  constructor(place, texts, loaded) {
+  constructor(place, result, texts, loaded) {
+    this.#result = result;
     this.#texts = texts;
     this.#loaded = loaded;
     const input = element('input', { id: 'list-file', type: 'file', hidden: true });
@@ -27,19 +31,18 @@ export class ListTools {
       if (input.files.length > 0) await this.#run((format) => this.#load(format, input.files[0]));
       input.value = ''; // so that the same file can be chosen again
     });
-    const className = 'control outlined';
-    place.append(
-      this.hint,
-      element(
-        'button',
-        { id: 'save-list', className, onclick: () => this.#run((format) => this.#save(format)) },
-        icon('save'),
-        texts.saveList,
-      ),
-      element('button', { className, onclick: () => input.click() }, icon('load'), texts.loadList),
-      input,
-      this.#result,
+    const save = () => void this.#run((format) => this.#save(format));
+    this.items = [
+      { label: texts.saveList, icon: icon('save'), choose: save },
+      { label: texts.loadList, icon: icon('load'), choose: () => input.click() },
+    ];
+    const button = element(
+      'button',
+      { id: 'save-list', className: 'control outlined', onclick: save },
+      icon('save'),
+      texts.saveList,
     );
+    place.append(this.hint, button, input);
   }
 
   /**
@@ -82,5 +85,6 @@ export class ListTools {
   #say(text, isWarning) {
     this.#result.textContent = text;
     this.#result.classList.toggle('warning', isWarning);
+    this.#result.scrollIntoView({ block: 'nearest' });
   }
 }

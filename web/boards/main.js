@@ -11,12 +11,15 @@ import '../common/theme.js';
 import { mayList, readClaims } from '../common/token.js';
 import { Account } from './account.js';
 import { readArrival } from './arrival.js';
+import { BestTokens } from './best_tokens.js';
 import { openByName } from './by_name.js';
 import { CardMenu } from './card_menu.js';
 import { closeDialogs } from './dialog.js';
+import { Door } from './door.js';
 import { allEntries, askForLastingStorage, changeEntries, currentUser, idOf, removeEntry } from './entries.js';
+import { Guest } from './guest.js';
 import { linkToNamed, renewedToken } from './links.js';
-import { syncList } from './list_sync.js';
+import { isRefused, syncList } from './list_sync.js';
 import { ListTools } from './list_tools.js';
 import { findUnsaved, removeCopies } from './local_copies.js';
 import { NewLinks } from './new_links.js';
@@ -30,9 +33,10 @@ const FIRST_ANSWER_MS = 3_000; // how long the cards wait to learn whether the c
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
-const { token, stay, invitation, isBackFromProxy } = readArrival() ?? (await new Promise(() => {}));
+const { token, stay, invitation, isBackFromProxy, isDamaged } = readArrival() ?? (await new Promise(() => {}));
 addEventListener('hashchange', () => location.reload()); // another token
 const rights = new Rights(token, stay);
+const bestTokens = new BestTokens(token, (entry, one) => isRefused(entry, one, 'unauthorized'));
 const clusterAnswer = rights.askCluster();
 void learnOtherNodes();
 
@@ -40,10 +44,15 @@ const $ = (/** @type {string} */ id) => document.getElementById(id);
 const texts = await loadTexts();
 const search = /** @type {HTMLInputElement} */ ($('search'));
 Object.assign(document.documentElement, { lang: language, dir: direction });
-document.title = `${texts.boards} · inkmesh`;
-document.querySelector('h1').textContent = texts.boards;
+showHeading(false);
 search.placeholder = texts.search;
 search.setAttribute('aria-label', texts.search);
+
+/** @param {boolean} isFrontDoor Nobody is signed in, and there are no boards to call hers. */
+function showHeading(isFrontDoor) {
+  document.title = isFrontDoor ? `${texts.doorJoin} · inkmesh` : `${texts.boards} · inkmesh`;
+  setText(document.querySelector('h1'), isFrontDoor ? 'inkmesh' : texts.boards);
+}
 
 /** @param {string} text What has gone wrong. */
 function say(text) {
@@ -51,8 +60,10 @@ function say(text) {
   if (text) $('message').scrollIntoView({ block: 'nearest' });
 }
 
-const page = { say, refresh };
+const page = { say, refresh, menuItems: () => listTools.items };
 const account = new Account(texts, page);
+const door = new Door($('door'), $('tools'), texts);
+const guest = new Guest($('guest'), texts, say);
 const menu = new CardMenu(texts, rights, page);
 const own = new OwnList($('own'), texts, menu);
 $('guests').append(element('h2', {}, texts.guestBoards));
@@ -61,7 +72,7 @@ const newLinks = new NewLinks($('new'), texts, rights, say);
 openByName($('by-name'), texts, (place) =>
   linkToNamed({ ...place, stay }, [...own.entries, ...guests.entries], rights.tokens),
 );
-const listTools = new ListTools($('list-tools'), texts, () => {
+const listTools = new ListTools($('list-tools'), $('list-result'), texts, () => {
   askForLastingStorage();
   return refresh();
 });
@@ -71,7 +82,7 @@ let shownUser;
 /** Whose list the nodes were asked for. Until then, an empty list says nothing. @type {string | undefined} */
 let syncedUser;
 
-/** A user's entries, in which expired tokens are replaced by newer ones of the same user. @param {string} user */
+/** A user's entries with the best tokens. Expired ones are permanently replaced by newer ones of the same user. @param {string} user */
 async function readEntries(user) {
   const entries = await allEntries(user);
   const tokens = [...new Set([token, ...entries.map((entry) => entry.token)])].filter(Boolean);
@@ -83,7 +94,9 @@ async function readEntries(user) {
   const outdated = entries.filter(renewed);
   if (outdated.length > 0) await changeEntries(outdated, renewed, user);
   // An entry from another device does not know that this one is behind a load balancer.
-  return entries.map((entry) => renewed(entry) ?? (stay && belongsTo(entry, user) ? { ...entry, stay } : entry));
+  const isListed = (/** @type {Entry} */ entry) => user && (belongsTo(entry, user) || entry.linkedAt);
+  const current = entries.map((entry) => renewed(entry) ?? (stay && isListed(entry) ? { ...entry, stay } : entry));
+  return bestTokens.apply(current, user);
 }
 
 /** @param {string} user */
@@ -100,6 +113,7 @@ async function showCards(user) {
     const whenEmpty = user ? syncedUser === user && texts.nothingOwnYet : !rights.hasSignIn && texts.nothingYet;
     own.show(user, entries, isUnsaved, whenEmpty || '');
     guests.show('', onlyOfGuests, isUnsaved);
+    void bestTokens.check().then((isNews) => isNews && show());
   } catch (error) {
     console.warn('inkmesh: the list cannot be read:', error);
     own.show(shownUser, [], () => false, texts.noList);
@@ -108,13 +122,20 @@ async function showCards(user) {
 
 function showTools() {
   const newest = [...own.entries, ...guests.entries].sort((a, b) => timeOf(b) - timeOf(a));
-  rights.tokens = [...new Set([token, ...newest.map((entry) => entry.token)])].filter(Boolean);
+  rights.tokens = [...new Set([token, ...newest.map((entry) => entry.token)])].filter(
+    (one) => one && !bestTokens.isRefused(one),
+  );
   document.body.classList.toggle('has-cards', newest.length > 0);
-  account.show(rights);
+  account.show();
+  door.show(rights);
+  guest.show(!shownUser, newest.length > 0, token);
+  showHeading(door.isShown && newest.length === 0);
+  document.body.classList.toggle('has-door', door.isShown);
   newLinks.show(newest.length === 0 && !shownUser); // her boards may still be on their way
-  search.hidden = newest.length === 0 && !$('door').hidden;
+  search.hidden = newest.length === 0 && door.isShown;
   setText(listTools.hint, shownUser ? texts.listHintOwn : texts.listHint);
-  listTools.hint.hidden = rights.hasSignIn && !newest.some((entry) => entry.key || entry.token);
+  // Her list on the nodes has everything but keys, and a guest of such a cluster can ask for a link again.
+  $('list-tools').hidden = rights.hasSignIn ? !own.entries.some(({ key }) => key) : newest.length === 0;
   // With sign-in, a name alone opens nothing.
   $('by-name').hidden = rights.hasSignIn && !token && !rights.cluster.open?.length;
   $('guests').hidden = guests.entries.length === 0;
@@ -162,6 +183,7 @@ async function refresh() {
 
 async function start() {
   listenToSearch();
+  if (isDamaged) say(`${texts.linkDamaged} ${texts.askForLink}`);
   if (invitation !== undefined) await account.accept(invitation);
   else if (isBackFromProxy) await account.returnFromProxy();
   shownUser = currentUser();

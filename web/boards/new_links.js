@@ -1,4 +1,5 @@
 // "New …" and "Open a file" on the start page. A phone shows only the first, and the other tools behind a button.
+import { isPdf } from '../board/pdf/is_pdf.js';
 import { element, icon } from '../common/dom.js';
 import { ownIcon } from './icons.js';
 import { linkTo, linkToNew } from './links.js';
@@ -44,9 +45,11 @@ export class NewLinks {
     /** @param {File} file It is checked here, so that a wrong file leaves no empty board. */
     const open = async (file) => {
       say('');
-      const { drawingOf, libraryOf, readContent } = await import('../excalidraw/drawing_file.js');
-      const content = await readContent(file);
-      if (!drawingOf(content)) return say(libraryOf(content) ? texts.isLibrary : texts.notADrawing);
+      if (!(await isPdf(file))) {
+        const { drawingOf, libraryOf, readContent } = await import('../excalidraw/drawing_file.js');
+        const content = await readContent(file);
+        if (!drawingOf(content)) return say(libraryOf(content) ? texts.isLibrary : texts.notADrawing);
+      }
       const board = rights.newPlace('board');
       await leaveFile(file, board);
       return location.assign(linkTo(board));

@@ -8,7 +8,7 @@ import { changeEntry } from './entries.js';
 const FILES = createStore('inkmesh-opened', 'files');
 
 /** @param {File} file */
-export const titleOf = ({ name }) => cleanTitle(name.replace(/(\.(excalidraw|json|txt|png|svg))+$/i, ''));
+export const titleOf = ({ name }) => cleanTitle(name.replace(/(\.(excalidraw|json|pdf|txt|png|svg))+$/i, ''));
 
 /**
  * Also adds the board's card, so that the file can be found if its page is left before it has loaded.

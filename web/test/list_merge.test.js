@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planCopy } from '../boards/copy_plan.js';
-import { idOf, placesOfDrawing, withPin, withTitle } from '../boards/entries.js';
+import { idOf, placesOfDrawing, withLink, withPin, withTitle } from '../boards/entries.js';
 import { CHANGED_MS_MIN, TOMBSTONES_MAX, synchronize } from '../boards/list_merge.js';
 import { Drawing } from '../client/drawing.js';
 import { Timeline } from '../history/timeline.js';
+import { tokenWith } from './support/fake_page.mjs';
 
 const PREFIX = '0123456789abcdef-';
 const entryOf = (name, more) => ({ kind: 'board', name: PREFIX + name, addedAt: 1, ...more });
@@ -65,6 +66,7 @@ class Device {
   async sync() {
     const gone = await synchronize(PREFIX, this.nodes, {
       read: async () => [...this.entries.values()],
+      findUnsaved: async () => (entry) => Boolean(entry.unsaved),
       change: async (places, change) => places.forEach((one) => this.put(change(this.entries.get(idOf(one)), one))),
     });
     for (const entry of gone) this.entries.delete(idOf(entry));
@@ -95,6 +97,53 @@ test('the list has no token, key or words, no title of an encrypted board, and n
   await device.sync();
   const { title, key, isPinned } = device.shown[0];
   assert.deepEqual([title, key, isPinned, device.shown.length], ['SECRET', 'SECRET', true, 3]);
+});
+
+const linkOf = (right, more) => tokenWith({ channels: { drawing_hers: right }, ...more });
+const opened = (token, more) =>
+  withLink({ kind: 'board', name: 'hers', addedAt: 1, ...more }, { token, mayWrite: true });
+
+test('a link of somebody else is listed, but no key, and no token with a user or for many drawings', async () => {
+  const nodes = new Nodes();
+  nodes.isDeleted = async () => assert.fail('his token may not read it');
+  const wide = tokenWith({ channels: { '*': 'write' } });
+  const unlisted = [opened(wide, { name: 'SECRET' }), opened(linkOf('write', { sub: 'a' }), { name: 'SECRET2' })];
+  const encrypted = opened(linkOf('read'), { kind: 'encrypted', key: 'SECRET', title: 'SECRET', titledAt: 1 });
+  const laptop = new Device(nodes, opened(linkOf('read'), { title: 'Trip', titledAt: 1 }), encrypted, ...unlisted);
+  const phone = new Device(nodes);
+  for (const device of [laptop, phone]) await device.sync();
+  assert.doesNotMatch(JSON.stringify(nodes.history), /SECRET/);
+  const { title, token, mayWrite } = phone.shown[0];
+  assert.deepEqual([title, token, mayWrite, phone.shown.length], ['Trip', linkOf('read'), false, 2]);
+
+  phone.put(withLink(phone.shown[0], { token: linkOf('write'), mayWrite: true }));
+  for (const device of [phone, laptop]) await device.sync();
+  assert.deepEqual([laptop.shown[0].token, laptop.shown[0].mayWrite], [linkOf('write'), true]);
+  const { length } = nodes.history;
+  for (const device of [phone, laptop]) await device.sync();
+  assert.equal(nodes.history.length, length);
+});
+
+test('a forgotten link leaves the list permanently, waits for unsaved changes, and can be opened again', async () => {
+  const nodes = new Nodes();
+  const entry = opened(linkOf('write'));
+  const [laptop, phone, busy] = [entry, entry, { ...entry, unsaved: true }].map((one) => new Device(nodes, one));
+  const syncAll = async () => {
+    for (const device of [laptop, phone, busy, laptop]) await device.sync();
+    return [laptop, phone, busy].map(({ shown }) => shown.length);
+  };
+  await syncAll();
+  const tombstone = { kind: 'board', name: 'hers', addedAt: 0, deletedAt: entry.linkedAt + 1 };
+  laptop.put(tombstone);
+  assert.deepEqual(await syncAll(), [0, 0, 1]);
+  assert.deepEqual(nodes.stored, [tombstone]);
+  assert.ok(
+    nodes.history.some(({ removes }) => Object.keys({ ...removes }).some((origin) => origin.endsWith('~expunged'))),
+  );
+  busy.put(entry);
+  assert.deepEqual(await syncAll(), [0, 0, 0]);
+  phone.put(withLink(tombstone, { token: linkOf('write'), mayWrite: true }));
+  assert.deepEqual(await syncAll(), [1, 1, 1]);
 });
 
 test('a board with her prefix that her token does not cover stays out of the list, and does not block it', async () => {

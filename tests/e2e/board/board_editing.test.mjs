@@ -226,6 +226,6 @@ it('a program clears the drawing, and people go on', async () => {
 it('a name that is too long is explained', async () => {
   const page = await ann.context.newPage();
   await page.goto(`${node.http}/?board=${'x'.repeat(200)}`);
-  await page.getByText("The board's name is too long.").waitFor();
+  await page.getByText('the name in it is too long').waitFor();
   await page.close();
 });
