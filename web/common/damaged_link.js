@@ -59,7 +59,7 @@ function fragmentIn(search, page) {
     const [name, value] = parametersIn(search.slice(index + mark.length, index + 200))[0] ?? [];
     return name === 'key' ? page === 'encrypted' : SECRETS.includes(name) && value.startsWith('eyJ');
   };
-  return [...search.matchAll(/%(?:25){0,2}23/g)].find(beginsWithSecret)?.index;
+  return [...search.matchAll(/%(?:25){0,2}23(?!%(?:25){0,2}2[36]|&)/g)].find(beginsWithSecret)?.index;
 }
 
 /** @param {string} name @param {string} page @returns {string | undefined} Undefined if the name is too long. */
