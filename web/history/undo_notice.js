@@ -23,7 +23,9 @@ export function showUndoNotice(texts, undo, { drawing, frame } = {}) {
   const ends = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
+  const focused = document.activeElement;
   const hide = () => {
+    if (notice.contains(document.activeElement) && focused instanceof HTMLElement) focused.focus();
     clearTimeout(timer);
     for (const end of ends.splice(0)) end?.();
     notice.remove();
