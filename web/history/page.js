@@ -35,6 +35,8 @@ const GONE_MS = 3_000; // how long a removal waits for its announcement, for whi
  * @property {Iterable<HTMLElement>} today The page's own elements. Nobody can reach them while the history is open.
  * @property {Parameters<typeof readSteps>[1]} [kindOf]
  * @property {(stroke: import('./timeline.js').Stroke) => void} [prepare] As for Timeline.
+ * @property {(changes: readonly import('./timeline.js').Change[], names: Map<string, string>) => ReturnType<typeof readSteps>} [stepsOf]
+ *     In place of readSteps() with `kindOf`.
  * @property {boolean} [hasParts] False leaves out "Select", "Bring this back" and "Remove for good".
  * @property {(step: import('./steps.js').Step) => string} [describe] What a step has changed. By default, it counts shapes.
  */
@@ -50,7 +52,7 @@ export class HistoryPage {
   ends = [];
   /** @type {import('./steps.js').Step[]} */
   #steps = [];
-  #kindOf;
+  #stepsOf;
   /** The time of the step that reveal() has shown last. */
   #revealed;
   #page;
@@ -66,7 +68,7 @@ export class HistoryPage {
    * @param {PageOptions} options
    * @param {KindOptions} kind
    */
-  constructor(options, { today, kindOf, prepare, hasParts, describe }) {
+  constructor(options, { today, kindOf, stepsOf, prepare, hasParts, describe }) {
     const { title, texts, language, credential, makeRoom, frame } = options;
     const readOnly = options.readOnly || frame?.isWatching === true;
     // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
@@ -74,7 +76,7 @@ export class HistoryPage {
     const mayRemove = Boolean(owner) || !('inkmesh_by' in claims || keepsHistory(claims));
     this.options = { ...options, readOnly };
     this.timeline = new Timeline({ prepare });
-    this.#kindOf = kindOf;
+    this.#stepsOf = stepsOf ?? ((changes, names) => readSteps(changes, kindOf, names));
     const personColor = (person) => this.colorOf(person);
     const buttons = { readOnly, mayRemove, makeRoom, hasParts };
     this.panel = new Panel({ title, texts, language, colorOf: personColor, describe, ...buttons });
@@ -259,7 +261,7 @@ export class HistoryPage {
     if (!this.#isRead || this.isClosed) return;
     const { present } = this.options.subscription;
     const names = new Map(present.map((person) => [writerOf(person), person.name]));
-    const { steps, people } = readSteps(this.timeline.changes, this.#kindOf, names);
+    const { steps, people } = this.#stepsOf(this.timeline.changes, names);
     this.#steps = steps;
     this.panel.show(steps, people);
     this.paint();

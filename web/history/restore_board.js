@@ -1,11 +1,12 @@
 // "Back to how it was" on a board. It changes strokes and not the editor's scene: thousands of shapes are then erased with a few messages,
 // which also a full board accepts, and the editor does not adjust what comes back.
 import { randomClient } from '../client/identity.js';
+import { isTitle } from '../common/title.js';
 import { changesOf, isSameVersion, join, readStrokes, renameIds } from '../excalidraw/elements.js';
 import { repairColor } from '../excalidraw/properties.js';
 import { repair } from '../excalidraw/repair.js';
 import { PLAIN, imagesAt } from './scene.js';
-import { isTitle, titleIn } from './title.js';
+import { titleIn } from './title.js';
 
 /**
  * @typedef {import('../excalidraw/elements.js').Element} Element

@@ -1,8 +1,8 @@
 // "Back to how it was" on a pad.
-import { titleData } from '../common/title.js';
+import { isTitle, titleData } from '../common/title.js';
 import { placeOf as namedPlace } from '../pad/ink.js';
 import { placeOf } from './timeline.js';
-import { isTitle, titleIn } from './title.js';
+import { titleIn } from './title.js';
 
 /** @typedef {{data?: any, ink?: unknown, place?: any, ts?: number, origin?: string, seq?: number}} Line */
 

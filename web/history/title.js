@@ -1,8 +1,5 @@
 // The title in the history of a board or pad.
-import { cleanTitle } from '../common/title.js';
-
-/** @param {{data?: any}} stroke */
-export const isTitle = ({ data }) => typeof data?.title === 'string' && Array.isArray(data.gone);
+import { cleanTitle, isTitle } from '../common/title.js';
 
 /** Empty if there is none. @param {readonly {data?: any}[]} strokes In painting order. */
 export const titleIn = (strokes) => cleanTitle(strokes.findLast(isTitle)?.data.title);
