@@ -5,6 +5,8 @@ import { hasRight, readClaims } from '../excalidraw/rights.js';
 
 export { readClaims };
 
+const CHANNEL_LENGTH_MAX = 128;
+
 /** @returns {string | undefined} */
 export function readToken(hash) {
   return new URLSearchParams(hash.slice(1)).get('token') || undefined;
@@ -23,10 +25,21 @@ export function mayDelete(claims, channel) {
 /** Whether a token with these claims allows listing all drawings. */
 export const mayList = (claims) => claims.channels?.['*'] === 'admin';
 
+/** Whether a channel has the history of a room. The channel of a very long name is a hash, which is not compared. */
+function isChannelOf(room, channel) {
+  const hex = (byte) => `:${byte.toString(16).padStart(2, '0')}`;
+  const escaped = `yjs:${room.replace(/[^\w.-]+/g, (text) => [...new TextEncoder().encode(text)].map(hex).join(''))}`;
+  return escaped.length > CHANNEL_LENGTH_MAX ? /^yjs:::\w+$/.test(channel) : channel === escaped;
+}
+
 /** The rights that a token with these claims gives on more than one drawing. */
 export function wideRights({ channels, rooms }) {
   const patterns = Object.entries({ ...channels }).concat(Object.entries({ ...rooms }));
-  return patterns.filter(([pattern]) => patterns.length > 1 || pattern.endsWith('*')).map(([, right]) => right);
+  const [[room], [channel]] = [rooms, channels].map((rights) => Object.keys({ ...rights }));
+  const isOneText = patterns.length === 2 && room && channel && isChannelOf(room, channel);
+  return patterns
+    .filter(([pattern]) => (patterns.length > 1 && !isOneText) || pattern.endsWith('*'))
+    .map(([, right]) => right);
 }
 
 /** Whether a link for others must leave out a token with these claims: it names a user, or is an administrator's. */

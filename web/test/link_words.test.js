@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { failureInWords, rightsInWords, whyRefused } from '../common/link_words.js';
+import { wideRights } from '../common/token.js';
 import { tokenWith } from './support/fake_page.mjs';
 
 /** Each text is its name. */
@@ -49,4 +50,17 @@ test('each refusal has its reason', () => {
     [{ owner: {} }, 'the client may not read drawing_u:w6k with this token', 'shutNoLink'],
   ])
     assert.equal(whyRefused(credential, reason), why);
+});
+
+test('a text and the channel with its history are one drawing', () => {
+  const isWide = (room, channel) =>
+    wideRights({ rooms: { [room]: 'write' }, channels: { [channel]: 'write' } }).length > 0;
+  assert.deepEqual(
+    [isWide('plan', 'yjs:plan'), isWide('ä b', 'yjs::c3:a4:20b'), isWide('x'.repeat(200), 'yjs:::0a1b')],
+    [false, false, false],
+  );
+  assert.deepEqual(
+    [isWide('plan', 'yjs:other'), isWide('plan', 'yjs:plan*'), isWide('plan', 'drawing_plan'), isWide('p*', 'yjs:p*')],
+    [true, true, true, true],
+  );
 });

@@ -158,9 +158,9 @@ it("links lead to another node only while the page's own is gone", async () => {
   await page.getByTestId('main-menu-trigger').click();
   const origins = () => page.locator('.dropdown-menu-container a').evaluateAll((links) => links.map(({ origin }) => origin));
   await cluster.nodes[0].kill();
-  await until('three links to another node', async () => (await origins()).filter((origin) => origin !== http).length === 3);
+  await until('both links to another node', async () => (await origins()).filter((origin) => origin !== http).length === 2);
   cluster.nodes[0].start();
-  await until('three links to the own node', async () => (await origins()).filter((origin) => origin === http).length === 3);
+  await until('both links to the own node', async () => (await origins()).filter((origin) => origin === http).length === 2);
   await press(page, 'Share');
   assert.equal(await sharedLink(page), page.url());
 });

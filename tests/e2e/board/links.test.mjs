@@ -24,7 +24,7 @@ before(async () => {
   cluster = await startWithSignIn({ nodes: 3, userHeader: 'X-Forwarded-User', anonymous: '{drawing_open: write}' });
   [node] = cluster.nodes;
   [ann, browser] = await Promise.all([invite(cluster, 'ann'), launch()]);
-  teacher = await BoardWindow.lean(browser, CLIPBOARD);
+  teacher = await BoardWindow.lean(browser, { ...CLIPBOARD, viewport: { width: 1600, height: 800 } });
   pupil = await BoardWindow.lean(browser, CLIPBOARD);
   teacher.page.on('request', (request) => requests.push(`${request.url()} ${request.postData()}`));
   await keepSession(teacher.page, { token: ann.token, renewedAt: Date.now() });
@@ -67,7 +67,7 @@ async function downloaded({ page }) {
   return readFile(await file.path(), 'utf8');
 }
 
-/** Reads the QR code in a picture of the whole window, which has 320 by 200 pixels. */
+/** Reads the QR code in a picture of the whole window, which has 400 by 200 pixels. */
 async function scan({ page }) {
   const png = (await page.screenshot()).toString('base64');
   const { text, width, height } = await page.evaluate(async (base64) => {
@@ -137,13 +137,13 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
     const [edit, view] = [await copy('Can edit'), await copy('Can view')];
     for (const [link, right] of [[edit, 'write'], [view, 'read']]) {
       const { channels, rooms } = claimsOf(tokenOf(link));
-      assert.deepEqual(Object.values({ ...channels, ...rooms }), [right]);
+      assert.deepEqual(Object.values({ ...channels, ...rooms }), rooms ? [right, right] : [right]);
       assert.ok(link.startsWith(page.url()) && link.includes(`=${ann.prefix}`), link);
     }
     await press(row('Can view'), 'Join code');
-    await page.locator('#projected svg:not(.icon)').waitFor();
+    await page.locator('#projected .typed-code strong').waitFor();
     assert.equal(await scan(teacher), view);
-    assert.deepEqual((await page.locator('#sharing').innerText()).split(/\n+/), ['Can view', 'Close']);
+    assert.match(await page.locator('#sharing').innerText(), /^Can view\s+Go to \S+ and type this code:\s+[\w-]+\s+Close$/);
     await press(page.locator('#projected'), 'Close');
     await assertNoPersonalToken(teacher);
 
@@ -191,9 +191,9 @@ it('only she creates boards; links in the drawing have no token; clearing says w
   const name = `${ann.prefix}0123456789abcdef`;
   await teacher.show(node.http, name, { query: `#token=${ann.token}` });
   assert.equal(await teacher.page.title(), 'Untitled · inkmesh');
-  const [board, encrypted, pad] = await menu(teacher);
+  const [board, pad] = await menu(teacher);
   assert.match(board, new RegExp(`\\?board=${ann.prefix}\\w{16}$`));
-  assert.deepEqual([encrypted, pad], [`${node.http}/encrypted#new=empty`, `${node.http}/pad?board=${name}`]);
+  assert.equal(pad, `${node.http}/pad?board=${name}`);
   await assertNoPersonalToken(teacher);
   await teacher.leave();
 
