@@ -84,7 +84,7 @@ export class Account {
     const shown = JSON.stringify([person?.id, person?.name]);
     if (shown === this.#shown) return;
     this.#shown = shown;
-    document.body.classList.toggle('signed-in', Boolean(person));
+    document.body.classList.toggle('has-person', Boolean(person));
     const label = person ? withName(texts.signedInAs, person.name) : texts.menu;
     const leave = { label: texts.signOut, icon: ownIcon('signOut'), choose: () => void this.#signOut(person) };
     const onclick = () => openMenu(button, label)([...this.#page.menuItems(), ...(person ? [leave] : [])]);

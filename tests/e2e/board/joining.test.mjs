@@ -1,17 +1,12 @@
 // How people get to a board from the start page: by a code, by a damaged link, or by their list on another device.
 import assert from 'node:assert/strict';
-import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
-import { envelopeOf } from '../../../web/common/code.js';
-import { newKey } from '../../../web/encrypted/key.js';
 import { BoardWindow, shape, textShape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { assertAccessible, goHome, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 import { invite, makeLink, post, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
 import { choose } from './card_menu.mjs';
-
-globalThis.crypto ??= webcrypto;
 
 const PHONE = { viewport: { width: 390, height: 700 } };
 const LINE = { t: 'pen', c: '#c0392b', w: 6, p: [[1, 1], [90, 90], [200, 20]] };
@@ -116,11 +111,6 @@ it('a pupil joins by a code or a damaged link, and leaves nothing for the next o
   await Promise.all([page.waitForEvent('load'), confirm(page, 'Leave')]);
   await page.locator('#door input:focus').waitFor();
   assert.doesNotMatch(await everythingKept(window), new RegExp(`${ann.prefix}|eyJ|${look}`));
-
-  const secret = `/encrypted?board=${ann.prefix}e#key=${await newKey({ crypto: webcrypto })}`;
-  const envelope = await envelopeOf('BCDFGHJKLMNP');
-  await page.route('**/encrypted?*', (route) => route.fulfill({ contentType: 'text/html', body: '' }));
-  await typeShown(page, 'bcdf-ghjk-lmnp', { channel, code: envelope.code, link: await envelope.seal(secret) }, () => page.url() === http + secret);
   assert.deepEqual(window.errors, []);
 });
 
@@ -179,4 +169,45 @@ it("cards open with the start page's new token after theirs was revoked", async 
   await page.goto(`${http}/boards#token=${fresh}`);
   await page.locator(`.card a[href$="${fresh}"]`).click();
   await saved(page);
+});
+
+it('the code of an encrypted board keeps its key from the nodes, outlives a node, and says when it does not work', async (test) => {
+  const [teacher, pupil] = [await newWindow(test), await newWindow(test)];
+  const { page } = teacher;
+  await page.goto(`${http}/boards#sign-in=${ann.token}`);
+  await page.getByRole('link', { name: 'New encrypted board' }).click();
+  await teacher.live();
+  await pupil.page.goto(`${cluster.nodes[2].http}/`);
+  await pupil.page.route('**/encrypted?*', (route) => route.fulfill({ contentType: 'text/html', body: '' }));
+  await page.getByRole('button', { name: 'Share' }).click();
+  const offered = page.waitForRequest('**/codes');
+  await page.getByRole('button', { name: 'Join code' }).first().click();
+  const letters = page.locator('.typed-code strong');
+  await letters.waitFor();
+  const [code, key] = [await letters.textContent(), /key=([\w-]+)/.exec(page.url())[1]];
+  assert.match(code, /^\w{4}-\w{4}-\w{4}$/);
+  assert.equal(await page.locator('.typed-code bdi').textContent(), new URL(http).host);
+  assert.doesNotMatch((await offered).postData(), new RegExp(`${key}|${code.replaceAll('-', '')}|token=`));
+
+  await cluster.nodes[0].kill();
+  await type(pupil.page, code);
+  await pupil.page.waitForURL((url) => url.origin === cluster.nodes[2].http && url.hash.startsWith(`#key=${key}&token=`));
+
+  for (const [answer, sentence] of [
+    [(route) => route.abort(), 'does not answer'],
+    [(route) => route.fulfill({ status: 404, headers: { 'access-control-allow-origin': '*' } }), 'being upgraded'],
+  ]) {
+    await page.route('**/codes', answer);
+    await page.locator('.typed-code [role=status]', { hasText: sentence }).waitFor();
+    assert.equal(await letters.isVisible(), false);
+  }
+  await page.unroute('**/codes');
+  await letters.waitFor();
+  await page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 3_600_000;
+  });
+  await page.getByRole('button', { name: 'New code' }).click();
+  await letters.waitFor();
+  assert.notEqual(await letters.textContent(), code);
 });
