@@ -7,6 +7,7 @@ import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
 import { Reachable } from '../common/reachable.js';
 import { currentPerson } from '../common/session.js';
+import { signedInMark } from '../common/signed_in_mark.js';
 import { language, loadTexts } from '../common/texts.js';
 import { chooseTheme, currentTheme, watchTheme } from '../common/theme.js';
 import { Context } from './board_context.js';
@@ -20,13 +21,14 @@ import { Nodes } from './nodes.jsx';
 import { useOpenedFile } from './opened_file.js';
 import { OwnWords } from './own_words.js';
 import { useInkmesh } from '../excalidraw/index.js';
+import { markPointers } from '../excalidraw/pointer_marks.js';
 import { takeDrops } from './pdf/inputs.js';
 import { usePensDown } from './pens_down.js';
 import { previewOf } from './preview.js';
 import { boardSheets } from './print/board_sheets.js';
 import { installPrinting } from './print/paper.js';
 import { rescueShapes } from './rescue.js';
-import { keepView, recallView } from './view.js';
+import { keepView, openAtWorksheet, recallView } from './view.js';
 
 const FONTS_MS = 3_000; // after the board has opened
 
@@ -160,6 +162,8 @@ function Board({ replace, layer }) {
             setExcalidraw(given);
             props.excalidrawAPI(given);
             keepView(given, place);
+            if (!linkedElement) openAtWorksheet(given, place);
+            markPointers(given, () => document.querySelector('#board .excalidraw').appendChild(signedInMark(texts)));
             drawByKeyboard(given);
             library.follow(given);
           }}
@@ -244,11 +248,13 @@ function usePartMissing() {
   const [isMissing, setIsMissing] = useState(wasPartMissing);
   useEffect(() => {
     const tell = () => setIsMissing(true);
+    // PDF.js tries fonts that the system may not have, under names such as "g_d0_s1".
+    const tellOfFonts = ({ fontfaces }) => fontfaces.some(({ family }) => !/^"?g_d\d/.test(family)) && tell();
     addEventListener('part_missing', tell);
-    document.fonts.addEventListener('loadingerror', tell);
+    document.fonts.addEventListener('loadingerror', tellOfFonts);
     return () => {
       removeEventListener('part_missing', tell);
-      document.fonts.removeEventListener('loadingerror', tell);
+      document.fonts.removeEventListener('loadingerror', tellOfFonts);
     };
   }, []);
   return isMissing;

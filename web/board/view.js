@@ -1,6 +1,7 @@
 // The person's tools and the part of the board that they see. The browser keeps both for the next visit.
 import { recall, remember } from '../common/memory.js';
 import { lastView, setLastView } from '../common/views.js';
+import { inReadingOrder, isPage, viewOf } from './pdf/pages.js';
 
 const SAVE_MS = 500;
 const TOOLS = /^(currentItem.*|gridModeEnabled|objectsSnapModeEnabled)$/;
@@ -18,6 +19,28 @@ export function recallView(board, defaults) {
   const view = lastView(board);
   const at = view && { scrollX: view.x, scrollY: view.y, zoom: { value: view.scale } };
   return { ...Object.fromEntries(Object.entries(tools ?? {}).filter(isRight)), ...at };
+}
+
+/**
+ * A first visit shows the first page of a PDF, because all pages together are too small to read. It waits for one until the person does
+ * something.
+ *
+ * @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} api
+ * @param {import('../boards/entries.js').Place} board
+ */
+export function openAtWorksheet(api, board) {
+  if (lastView(board)) return;
+  let shown;
+  const end = api.onChange((elements, { isLoading, width }) => {
+    const [first] = inReadingOrder(elements.filter((element) => isPage(element) && !element.isDeleted));
+    if (isLoading || !first || first.id === shown) return;
+    shown = first.id;
+    api.updateScene({ appState: viewOf(first, width) });
+  });
+  const editor = document.getElementById('board');
+  for (const type of ['pointerdown', 'wheel', 'keydown', 'drop']) {
+    editor.addEventListener(type, () => end(), { capture: true, once: true, passive: true });
+  }
 }
 
 /** @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} api */

@@ -49,10 +49,7 @@ async function openDrawing(channel, options, author) {
     const place = placeOf(stroke.data);
     if (place?.ts < stroke.ts) stroke.place = place; // nobody can paint over later strokes
   };
-  const restore = (stroke) => {
-    const data = { ...restored(stroke), by: author() };
-    return gone.has({ data }) ? { ...data, at: undefined } : data; // in its old place, nobody would see it
-  };
+  const restore = (stroke) => gone.visible({ ...restored(stroke), by: author() });
   drawing = await open(channel, { ...options, presence: true, prepare, restore });
   return { drawing, gone, prepare, restore };
 }
@@ -99,7 +96,7 @@ async function start() {
   for (const source of [live, hand]) source.on('changed', () => picture.repaint());
   new Pointers($('stage'), hand, view, (place) => status.mayDraw && live.pointAt(place));
   drawWithKeys($('stage'), $('cross'), hand, view);
-  const people = new People($('pointers'), drawing, live, view);
+  const people = new People($('pointers'), drawing, live, view, texts);
   installActions({ drawing, hand, view, tools, status, pad, texts });
 
   frame.gate.rescue = () => rescueLines(frame.unsaved());

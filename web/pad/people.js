@@ -1,5 +1,6 @@
 import { element } from '../common/dom.js';
 import { colorOf } from '../common/look.js';
+import { signedInMark } from '../common/signed_in_mark.js';
 import { clamp } from './ink.js';
 
 const NAME_PX = 180; // the longest name beside a pointer
@@ -11,6 +12,7 @@ export class People {
   #drawing;
   #live;
   #view;
+  #texts;
   /** @type {Map<string, HTMLElement>} By client name. */
   #pointers = new Map();
 
@@ -19,12 +21,14 @@ export class People {
    * @param {import('../client/inkmesh.js').Editor} drawing
    * @param {import('./live.js').Live} live
    * @param {import('./view.js').View} view
+   * @param {import('../common/texts.js').Texts} texts
    */
-  constructor(place, drawing, live, view) {
+  constructor(place, drawing, live, view, texts) {
     this.#place = place;
     this.#drawing = drawing;
     this.#live = live;
     this.#view = view;
+    this.#texts = texts;
     drawing.subscription.on('presence', () => this.#showPointers());
     for (const source of [live, view]) source.on('changed', () => this.#showPointers());
   }
@@ -54,6 +58,9 @@ export class People {
       const person = present.get(client) ?? {};
       pointer.style.setProperty('--person', colorOf(person));
       pointer.firstChild.textContent = nameOf(person);
+      const [, mark] = pointer.children;
+      if (!person.user) mark?.remove();
+      else if (!mark) pointer.append(signedInMark(this.#texts));
       // At the edge of the window, a pointer shows where the person is.
       const [x, y] = this.#view.toWindow(place);
       pointer.style.transform = `translate(${clamp(x, 0, innerWidth - 14)}px, ${clamp(y, HEADER_PX, innerHeight - 36)}px)`;

@@ -74,6 +74,7 @@ it('a worksheet becomes locked pages in one step, and is printed with what was d
 
   await viewer.visit(await viewLink('/', 'sheet'));
   await viewer.page.waitForFunction(() => Object.keys(globalThis.inkmesh.excalidraw.getFiles()).length === 3);
+  assert.equal((await viewer.place(pages[0].id))[0], 640); // his first visit shows the first page
   assert.deepEqual((await printed(viewer, 'printed')).map(isWide), [false, true, false, true]);
   const middles = [1, 2, 4].map((number) => [number, 0.5, 0.5]);
   const colors = await colorsOfPages(teacher.page, [...corners, ...middles, [4, 0.01, 0.01]]);
@@ -131,6 +132,7 @@ it('an encrypted board takes a PDF from its menu, names the pages that lack some
   await chooser.setFiles({ name: 'scan.pdf', mimeType: 'application/pdf', buffer });
   await told(/blank or incomplete: 2, 3$/);
   await teacher.saved();
+  assert.equal(await teacher.page.getByText('cannot be loaded').count(), 0); // the system lacks MS Gothic
 
   const original = teacher.page.url();
   await choose(teacher, 'Duplicate');

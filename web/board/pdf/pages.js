@@ -15,6 +15,14 @@ const [MARGIN_PX, TOP_PX] = [16, 140]; // the header and the tools are above the
 export const isPage = ({ type, customData }) => type === 'image' && Boolean(customData?.pdfPage);
 
 /**
+ * The pages of each PDF are a column.
+ *
+ * @template {{x: number, y: number}} Page
+ * @param {Page[]} pages They are sorted in place.
+ */
+export const inReadingOrder = (pages) => pages.sort((a, b) => a.x - b.x || a.y - b.y);
+
+/**
  * The size of a page's image. It fits into the canvas of every supported browser.
  *
  * @param {Size} page In points.

@@ -1,7 +1,7 @@
 // A board as sheets for paper.js, in vector graphics.
 import { exportToSvg, getCommonBounds } from '@excalidraw/excalidraw';
 import { element } from '../../common/dom.js';
-import { isPage } from '../pdf/pages.js';
+import { inReadingOrder, isPage } from '../pdf/pages.js';
 import { grown, overlap, planSheets, sizeOf } from './sheets.js';
 
 const FRAME_NAME = 24; // its height above the frame
@@ -52,9 +52,6 @@ function boxesOf(elements) {
   };
   return new Map(elements.map((one) => [one.id, boxOf(one)]));
 }
-
-/** The pages of each PDF are a column. @param {Shape[]} pages */
-const inReadingOrder = (pages) => pages.sort((a, b) => a.x - b.x || a.y - b.y);
 
 /**
  * Some elements, with the shapes of their labels and with their frames, without which they are painted wrongly.

@@ -31,9 +31,8 @@ export function planSheets(pages, shapes) {
   const outside = [];
   for (const shape of shapes) {
     const fits = (/** @type {Box} */ reach) => isWithin(shape, reach);
-    let at = pages.findIndex((page) => isWithin(shape, page));
-    if (at >= 0) continue;
-    at = reaches.findIndex((reach, i) => fits(reach) && overlap(shape, pages[i]));
+    if (pages.some((page) => isWithin(shape, page))) continue;
+    let at = reaches.findIndex((reach, i) => fits(reach) && overlap(shape, pages[i]));
     if (at < 0) at = reaches.findIndex(fits);
     if (at >= 0) boxes[at] = union(boxes[at], grown(shape, MARGIN));
     else outside.push(grown(shape, MARGIN));
