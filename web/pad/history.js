@@ -89,7 +89,8 @@ class PadHistory extends HistoryPage {
     const inks = this.#changedInks;
     this.#name.hidden = inks.length === 0;
     if (inks.length === 0) return;
-    const [x, y] = this.#view.toWindow(inks.at(-1).points.at(-1));
+    const ink = inks.at(-1);
+    const [x, y] = this.#view.toWindow([ink.points.at(-1)[0], boxOf(ink).top]);
     this.#name.style.transform = `translate(${x}px, ${y}px)`;
     this.#name.classList.toggle('at-end', x > innerWidth / 2);
     this.#name.style.setProperty('--person', this.colorOf(this.#step.person));

@@ -176,7 +176,10 @@ it('pad: lines and title go back, the pens stay down, and one undo reverses that
   await draw(pupil, 500, 550, 600);
   await rename(pupil.page, 'Rude');
   await shows([500, 550, 600], 'Rude');
+  await press(pupil.page, 'History');
+  await pupil.page.getByRole('button', { name: 'Back to how it was' }).waitFor();
   await press(teacher.page, 'Pens down');
+  await pupil.page.getByRole('dialog', { name: 'History' }).waitFor({ state: 'detached' });
 
   const dialog = await beforeVandal();
   await assertAccessible(teacher.page);
