@@ -16,19 +16,18 @@ const LOADING_MS = 50; // between two looks at whether the editor has loaded
  * @param {Api} excalidraw
  * @param {File} file
  * @param {import('../common/texts.js').Texts} texts
+ * @returns {Promise<boolean>} False if the next visit must try again.
  */
 async function addMissing(excalidraw, file, texts) {
   while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
-  if (await isPdf(file)) {
-    await addPdfs(excalidraw, [file], texts, 'opened');
-    return;
-  }
+  if (await isPdf(file)) return addPdfs(excalidraw, [file], texts, 'opened');
   const drawing = await readDrawing(file);
   if (!drawing) throw new Error(texts.notADrawing);
   const present = new Map(excalidraw.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
   const elements = drawing.elements.map((element) => present.get(element?.id) ?? element);
   const appState = excalidraw.getAppState().viewBackgroundColor === '#ffffff' ? drawing.appState : {};
   await addFile(excalidraw, new Blob([JSON.stringify({ type: 'excalidraw', ...drawing, elements, appState })]));
+  return true;
 }
 
 /**
@@ -54,7 +53,7 @@ export function useOpenedFile(channel, { excalidraw, state, readOnly, frame, tex
     if (!frame.title) frame.rename(titleOf(file));
     void addMissing(excalidraw, file, texts)
       .catch(({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity }))
-      .then(() => setStep('added'));
+      .then((isDone) => isDone !== false && setStep('added'));
   }, [mayAdd, excalidraw, file, frame, texts]);
 
   const isStored = file && step === 'added' && state.connection === 'live' && state.waiting === 0;

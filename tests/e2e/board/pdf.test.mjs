@@ -143,11 +143,16 @@ it('an encrypted board takes a PDF from its menu, names the pages that lack some
   assert.deepEqual(await colorsOfPages(teacher.page, [[1, 0.5, 0.5]]), [BLACK]);
 });
 
-it('"Open a file" makes a board of a PDF', async () => {
+it('"Open a file" makes a board of a PDF, even if PDF.js arrives only after a reload', async () => {
+  await teacher.context.route('**/pdfjs-*/worker.js*', (route) => route.fulfill({ status: 404 }));
   await teacher.page.goto(`${node.http}/boards`);
   const opener = teacher.page.getByRole('button', { name: 'Open a file' });
   const [chooser] = await Promise.all([teacher.page.waitForEvent('filechooser'), opener.click()]);
   await chooser.setFiles({ name: 'Sums.pdf', mimeType: 'application/pdf', buffer: makePdf([{ color: [1, 0, 0] }]) });
+  const reload = teacher.page.getByRole('button', { name: 'Reload' });
+  await reload.waitFor();
+  await teacher.context.unrouteAll();
+  await Promise.all([teacher.page.waitForEvent('load'), reload.click()]);
   await teacher.live();
   await teacher.holds(1);
   assert.match(await teacher.page.title(), /^Sums(?!\.)/);
@@ -155,7 +160,7 @@ it('"Open a file" makes a board of a PDF', async () => {
 });
 
 it('a reader prints a huge pad, and saves it as a picture', async () => {
-  const line = (c, x) => ({ data: { t: 'pen', c, w: 400, p: [[x, -2_000, 0.5], [x, 0, 0.5], [x, 2_000, 0.5]] } }); // prettier-ignore
+  const line = (c, x) => ({ data: { t: 'pen', c, w: 400, p: [[x - 2_000, 0, 1], [x, 0, 1], [x + 2_000, 0, 1]] } }); // prettier-ignore
   for (const stroke of [line('#ff0000', -20_000), line('#000000', 0), line('#0000ff', 20_000)])
     await post(node, `drawing_${ann.prefix}pad`, stroke, { authorization: `Bearer ${ann.token}` });
   const { page } = viewer;
@@ -168,6 +173,6 @@ it('a reader prints a huge pad, and saves it as a picture', async () => {
   assert.deepEqual([png.toString('latin1', 1, 4), png.readUInt32BE(16) <= 2 ** 14], ['PNG', true]);
 
   assert.deepEqual((await printed(viewer, 'printed-pad')).map(isWide), [true]);
-  const places = [0.028, 0.25, 0.5, 0.972].map((x) => [1, x, 0.5]);
+  const places = [0.06, 0.25, 0.5, 0.94].map((x) => [1, x, 0.5]);
   assert.deepEqual(await colorsOfPages(teacher.page, places), [RED, WHITE, BLACK, BLUE]);
 });

@@ -17,6 +17,7 @@ import { PAGES_MAX, paintPages } from './paint_pages.js';
  * @param {Texts} texts
  * @param {string} [name] The start of the pages' ids. Pages that the board has already stay as they are.
  * @returns {Promise<string | undefined>} What the person must know. It resolves when a reload would lose no page.
+ *     It rejects only if PDF.js cannot be loaded.
  */
 export async function addPdf(api, file, texts, name = randomClient()) {
   try {
@@ -28,7 +29,7 @@ export async function addPdf(api, file, texts, name = randomClient()) {
     return doubtful.length > 0 ? texts.pdfDoubtful.replace('{n}', doubtful.join(', ')) : undefined;
   } catch (error) {
     if (error.name === 'AbortError') return undefined;
-    if (error.code === 'partMissing') dispatchEvent(new Event('part_missing'));
+    if (error.code === 'partMissing') throw error;
     const text = /** @type {Record<string, any>} */ (texts)[error.code];
     return text?.replace('{n}', PAGES_MAX) ?? `${texts.actionFailed} (${error.message})`;
   }

@@ -13,16 +13,24 @@ import { element } from '../../common/dom.js';
  * @param {File[]} files
  * @param {Texts} texts
  * @param {string} [name] See addPdf().
+ * @returns {Promise<boolean>} False if the code cannot be loaded. The page then offers to reload.
  */
 export async function addPdfs(api, files, texts, name) {
   api.setToast(null);
-  const { addPdf } = await import('./add_pdf.js');
   const messages = [];
-  for (const file of files) {
-    const message = await addPdf(api, file, texts, name);
-    if (!message) continue;
-    messages.push(files.length > 1 ? `${file.name}: ${message}` : message);
-    api.setToast({ message: messages.join('\n'), closable: true, duration: Infinity });
+  try {
+    const { addPdf } = await import('./add_pdf.js');
+    for (const file of files) {
+      const message = await addPdf(api, file, texts, name);
+      if (!message) continue;
+      messages.push(files.length > 1 ? `${file.name}: ${message}` : message);
+      api.setToast({ message: messages.join('\n'), closable: true, duration: Infinity });
+    }
+    return true;
+  } catch (error) {
+    console.warn('inkmesh: PDF.js cannot be loaded:', error);
+    dispatchEvent(new Event('part_missing'));
+    return false;
   }
 }
 
