@@ -24,7 +24,7 @@ before(async () => {
   cluster = await startWithSignIn({ nodes: 3, userHeader: 'X-Forwarded-User', anonymous: '{drawing_open: write}' });
   [node] = cluster.nodes;
   [ann, browser] = await Promise.all([invite(cluster, 'ann'), launch()]);
-  teacher = await BoardWindow.lean(browser, { ...CLIPBOARD, viewport: { width: 1600, height: 800 } });
+  teacher = await BoardWindow.lean(browser, CLIPBOARD);
   pupil = await BoardWindow.lean(browser, CLIPBOARD);
   teacher.page.on('request', (request) => requests.push(`${request.url()} ${request.postData()}`));
   await keepSession(teacher.page, { token: ann.token, renewedAt: Date.now() });
@@ -67,9 +67,12 @@ async function downloaded({ page }) {
   return readFile(await file.path(), 'utf8');
 }
 
-/** Reads the QR code in a picture of the whole window, which has 400 by 200 pixels. */
+/** Reads the QR code from a picture of it, on a projector of 640 by 400 pixels. */
 async function scan({ page }) {
-  const png = (await page.screenshot()).toString('base64');
+  const size = page.viewportSize();
+  await page.setViewportSize({ width: 2 * size.width, height: 2 * size.height });
+  const png = (await page.locator('#projected .code').screenshot()).toString('base64');
+  await page.setViewportSize(size);
   const { text, width, height } = await page.evaluate(async (base64) => {
     const image = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))]));
     const context = new OffscreenCanvas(2 * image.width, 2 * image.height).getContext('2d'); // jsQR needs more than a phone does
