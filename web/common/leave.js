@@ -50,7 +50,7 @@ export class Leave {
     this.#page = page;
     const { drawing, owner } = page.credential;
     const [arrival] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
-    const isRestored = arrival?.type === 'back_forward' || /** @type {any} */ (document).wasDiscarded;
+    const isRestored = ['back_forward', 'reload'].includes(arrival?.type); // browsers reload a tab that they have discarded
     if (!owner && isRestored && wasLeft(drawing)) {
       silencePage();
       location.replace(page.door);
