@@ -1,5 +1,6 @@
 import { element } from '../common/dom.js';
 import { saveFile } from '../common/files.js';
+import { htmlWithDirections } from './direction.js';
 
 /**
  * @param {import('@tiptap/core').Editor} editor With the extension Markdown.
@@ -10,7 +11,7 @@ export function fileOf(editor, { title, fileName }, format) {
   const head = `<meta charset="utf-8">\n${element('title', {}, title || fileName).outerHTML}`;
   return format === 'md'
     ? new Blob([editor.getMarkdown(), '\n'], { type: 'text/markdown' })
-    : new Blob([`<!doctype html>\n${head}\n${editor.getHTML()}\n`], { type: 'text/html' });
+    : new Blob([`<!doctype html>\n${head}\n${htmlWithDirections(editor)}\n`], { type: 'text/html' });
 }
 
 /** Lets the browser save the text as a file. @type {(...values: Parameters<typeof fileOf>) => void} */

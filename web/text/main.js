@@ -8,7 +8,7 @@ import StarterKit from '@tiptap/starter-kit';
 import * as Y from 'yjs';
 import { textDatabase } from '../boards/entries.js';
 import { linkTo } from '../boards/links.js';
-import { homeAddress } from '../common/address.js';
+import { addressWithoutToken, homeAddress, pageAddress, showAddress } from '../common/address.js';
 import { atMost } from '../common/at_most.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
@@ -18,8 +18,12 @@ import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { lastView, setLastView } from '../common/views.js';
 import { watchBlocked } from './blocked.js';
+import { openChannel } from './channel.js';
+import { OWN_DIRECTION, caretOf } from './direction.js';
 import { download, fileOf } from './download.js';
+import { keepHistory } from './history.js';
 import { showNodes } from './nodes.js';
+import { showPeople } from './people.js';
 import { Route } from './route.js';
 import { openCopy, watchSaving } from './saving.js';
 
@@ -56,6 +60,7 @@ const database = textDatabase(room, credential.user);
 const [copy, before] = await Promise.all([openCopy(database, doc), atMost(3_000, frame.visit.before)]);
 const { token } = credential;
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
+const channel = openChannel(room, frame, { discover: homeAddress(), stay, copy });
 route.follow(provider);
 watchBlocked(provider, (isBlocked) => frame.showBlocked(isBlocked));
 frame.on('reconnect', () => provider.connect());
@@ -64,11 +69,13 @@ frame.on('disconnect', () => provider.disconnect());
 const editor = new Editor({
   element: $('text'),
   injectCSS: false, // the page's policy forbids it
-  editorProps: { attributes: { role: 'textbox', 'aria-multiline': 'true', 'aria-label': texts.text, dir: 'auto' } },
+  editorProps: {
+    attributes: { class: 'prose', role: 'textbox', 'aria-multiline': 'true', 'aria-label': texts.text, dir: 'auto' },
+  },
   extensions: [
-    StarterKit.configure({ undoRedo: false }), // Yjs undoes only this person's changes
+    StarterKit.configure({ undoRedo: false, ...OWN_DIRECTION }), // Yjs undoes only this person's changes
     Collaboration.configure({ document: doc }),
-    CollaborationCaret.configure({ provider, user: frame.look }),
+    CollaborationCaret.configure({ provider, user: frame.look, render: caretOf }),
     Markdown,
   ],
 });
@@ -97,12 +104,18 @@ $('discard').addEventListener('click', async () => {
   location.reload();
 });
 const isUnsaved = before?.unsaved?.[database] === true;
+let mayWrite = true;
+function showEditable() {
+  const isEditable = mayWrite && !frame.isWatching;
+  if (editor.isEditable !== isEditable) editor.setEditable(isEditable);
+  $('formats').hidden = !isEditable;
+}
+frame.on('watching', showEditable);
 watchSaving(provider, { copy, isUnsaved, isGuest: credential.listed !== undefined, noteUnsaved }, (state) => {
   frame.showState(state);
   $('discard').hidden = state.error === undefined;
-  const isEditable = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
-  if (editor.isEditable !== isEditable) editor.setEditable(isEditable);
-  $('formats').hidden = !isEditable;
+  mayWrite = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
+  showEditable();
   if (!isOpen && state.connection !== 'opening') showOpened();
 });
 
@@ -117,27 +130,13 @@ frame.on('rename', (title) => facts.set('title', title));
 frame.on('look', (look) => editor.commands.updateUser(look));
 frame.on('done', () => editor.commands.focus());
 
-function showPeople() {
-  const people = [...provider.awareness.getStates()].filter(([, { user }]) => user);
-  const personOf = (/** @type {[number, any]} */ [id, { user }]) => ({
-    client: `${id}`,
-    name: user.name,
-    color: user.color,
-    isSelf: id === doc.clientID,
-  });
-  const present = people.map(personOf);
-  // Awareness changes with each move of a cursor.
-  const text = JSON.stringify(present);
-  if (text !== shownPeople) frame.people.show(present);
-  shownPeople = text;
-}
-let shownPeople = '';
-provider.awareness.on('change', showPeople);
-showPeople();
-frame.on('goTo', ({ name }) => {
-  const labels = [...document.querySelectorAll('.collaboration-carets__label')];
-  labels.find((label) => label.textContent === name)?.scrollIntoView({ block: 'center' });
-});
+const showPens = () => frame.showPens(facts.get('pens') === 'down');
+facts.observe(showPens);
+showPens();
+frame.on('pens', (isDown) => facts.set('pens', isDown ? 'down' : 'up'));
+
+showPeople(frame, provider, channel);
+keepHistory(texts, { frame, editor, provider, facts, ...channel });
 
 // Updates of Yjs have no time, so writers note it in the document.
 doc.on('update', (_, origin, __, { beforeState, afterState }) => {
@@ -185,7 +184,14 @@ for (const button of $('files').querySelectorAll('button')) {
   });
 }
 
+// Browsers print the page's address on each sheet.
+addEventListener('beforeprint', () => {
+  const { href } = pageAddress();
+  showAddress(addressWithoutToken());
+  addEventListener('afterprint', () => showAddress(href), { once: true });
+});
+
 void showNodes($('nodes'), () => route.node);
 
 /** For browser tests. */
-Object.assign(globalThis, { inkmesh: { doc, editor, provider } });
+Object.assign(globalThis, { inkmesh: { doc, editor, provider, ...channel } });

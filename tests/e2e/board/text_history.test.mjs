@@ -1,0 +1,231 @@
+// A class writes a text: its history, pens down, who has signed in, paragraphs of both directions, and printing.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { after, afterEach, before, it } from 'node:test';
+import { launch, watch } from '../support/browser.mjs';
+import { assertAccessible, rename, saved } from '../support/pages.mjs';
+import { until } from '../support/process.mjs';
+import { invite, makeLink, post, startWithSignIn } from '../support/sign_in.mjs';
+
+const TASK = '<h2>The task</h2><p>Describe your street in <strong>ten</strong> sentences.</p>';
+
+let cluster;
+let node;
+let lee;
+let browser;
+let teacher;
+let pupil;
+const errors = [];
+before(async () => {
+  cluster = await startWithSignIn({ timerScale: 10, settings: { size_limits: '[{channels: "*", size: 128KiB}]' } });
+  [node] = cluster.nodes;
+  [lee, browser] = await Promise.all([invite(cluster, 'Ms Lee'), launch()]);
+  teacher = await browserWith('session', { token: lee.token, renewedAt: Date.now() });
+  pupil = await browserWith('look', { name: 'Ms Lee' });
+});
+afterEach(async () => {
+  await Promise.all([...teacher.pages(), ...pupil.pages()].map((page) => page.close()));
+  assert.deepEqual(errors.flat(), []);
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+async function browserWith(key, value) {
+  const localStorage = [{ name: `inkmesh.${key}`, value: JSON.stringify(value) }];
+  return browser.newContext({ storageState: { cookies: [], origins: [{ origin: node.http, localStorage }] } });
+}
+
+async function open(context, room, token) {
+  const page = await context.newPage();
+  errors.push(watch(page).errors);
+  await page.goto(`${node.http}/text?${new URLSearchParams({ room })}${token ? `#token=${token}` : ''}`);
+  await saved(page);
+  return page;
+}
+
+const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
+const editLink = (room) => makeLink(node, lee.token, { room, right: 'write', keep_history: true });
+const write = (page, html) => page.evaluate((content) => void globalThis.inkmesh.editor.commands.setContent(content), html);
+const shows = (page, html) => page.waitForFunction((wanted) => globalThis.inkmesh.editor.getHTML() === wanted, html);
+const isConnected = (page) => page.waitForFunction(() => globalThis.inkmesh.subscription.state === 'live');
+
+async function replaceAll(page) {
+  await page.getByRole('textbox', { name: 'Text' }).click();
+  await page.keyboard.press('Control+a');
+  await page.keyboard.type('x');
+}
+
+/** Opens the history, and moves its slider back to the last version that has some words. */
+async function goBackTo(page, words) {
+  await press(page, 'History');
+  const history = page.getByRole('dialog', { name: 'History' });
+  await history.locator('.history-when strong', { hasText: /\d/ }).waitFor();
+  const slider = history.locator('input[type=range]'); // it is hidden while there is one version
+  await until(`a version with ${words}`, async () => {
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+    if ((await history.getByRole('document').textContent()).includes(words)) return true;
+    await slider.press((await slider.inputValue()) === '0' ? 'End' : 'ArrowLeft');
+    return false;
+  });
+  return history;
+}
+
+/** Writes a text with a token that has no right on its channel, as links had before texts had a history. */
+async function writeUnrecorded(room) {
+  const page = await open(pupil, room, cluster.issuer.token({}, { sub: null, rooms: { [room]: 'write' } }));
+  await page.getByRole('button', { name: 'History' }).waitFor({ state: 'hidden' });
+  await write(page, TASK);
+  await rename(page, 'Streets');
+  await saved(page);
+  await page.close();
+}
+
+it('a pupil replaces an old text and leaves; its owner goes back, and can undo that', async () => {
+  const room = `${lee.prefix}7b/街`;
+  await writeUnrecorded(room);
+  const his = await open(pupil, room, await editLink(room));
+  await isConnected(his);
+  await replaceAll(his);
+  await rename(his, 'lol');
+  await saved(his);
+  await his.close();
+
+  const hers = await open(teacher, room);
+  const vandalized = await hers.evaluate(() => globalThis.inkmesh.editor.getHTML());
+  assert.doesNotMatch(vandalized, /street/);
+  await press(hers, 'Pens down');
+  const history = await goBackTo(hers, 'your street');
+  await history.getByRole('slider').press('ArrowRight');
+  await history.locator('.history-when', { hasText: /Ms Lee.*1 character added, 46 characters deleted/ }).waitFor();
+  assert.equal(await history.getByRole('img', { name: 'Signed in' }).count(), 0);
+  await history.getByRole('slider').press('ArrowLeft');
+  await history.getByRole('heading', { name: 'History Streets' }).waitFor();
+  await assertAccessible(hers);
+  await press(history, 'Back to how it was');
+  await shows(hers, TASK);
+  assert.equal(await hers.getByLabel('Title').inputValue(), 'Streets');
+  assert.equal(await hers.evaluate(() => globalThis.inkmesh.doc.getMap('inkmesh').get('pens')), 'down');
+
+  await press(hers.locator('.history-notice'), 'Undo');
+  await shows(hers, vandalized);
+  assert.equal(await hers.getByLabel('Title').inputValue(), 'lol');
+  await goBackTo(hers, 'your street');
+  await history.locator('.history-when').getByRole('img', { name: 'Signed in' }).waitFor();
+});
+
+it('what a pupil deletes without a connection reaches the history at his next visit', async () => {
+  const room = `a ${'long '.repeat(30)}name`;
+  const link = cluster.issuer.token({ 'yjs:::*': 'write' }, { sub: null, rooms: { [room]: 'write' } });
+  const his = await open(pupil, room, link);
+  await his.routeWebSocket(/\/ws$/, (socket) => socket.close());
+  await his.route(/\/channels\//, (route) => route.abort());
+  await his.reload();
+  await saved(his);
+  await write(his, TASK);
+  await replaceAll(his);
+  await his.waitForFunction(() => globalThis.inkmesh.client.state.waiting > 0 && globalThis.inkmesh.client.state.unkept === 0);
+  await his.close();
+  await goBackTo(await open(pupil, room, link), 'your street');
+});
+
+it('a full history does not lock a text: its owner erases it, and with it a password', async () => {
+  const room = `${lee.prefix}full`;
+  const link = await editLink(room);
+  const [hers, his] = [await open(teacher, room), await open(pupil, room, link)];
+  await write(hers, '<p>My password is correct horse battery staple</p>');
+  await replaceAll(hers);
+  const history = await goBackTo(his, 'password');
+  assert.equal(await history.getByRole('button', { name: 'Erase the history' }).count(), 0);
+  await press(history, 'Close');
+  await (await goBackTo(hers, 'password')).getByRole('button', { name: 'Erase the history' }).waitFor();
+  await hers.keyboard.press('Escape');
+
+  let op = 0;
+  const junk = (bytes) => post(`${node.http}/channels/yjs:${room}/strokes`, link, { client: 'script', op: ++op, data: 'x'.repeat(bytes) });
+  for (let bytes = 2 ** 15; bytes >= 1; bytes /= 8) while ((await junk(bytes)).status === 201);
+  const today = `<p>x${randomBytes(500).toString('hex')}</p>`;
+  await write(hers, today);
+  await press(hers.locator('#full'), 'Make room');
+  await press(hers.getByRole('dialog', { name: 'Erase the history' }), 'Remove for good');
+  await shows(his, today);
+  await saved(hers);
+  const erased = await goBackTo(hers, today.slice(3, 40));
+  assert.equal(await erased.locator('input[type=range]').getAttribute('max'), '0');
+});
+
+it('the last writer who leaves takes deleted text out of the live strokes', async () => {
+  const room = `${lee.prefix}leaving`;
+  const page = await open(teacher, room);
+  await isConnected(page);
+  await write(page, `${TASK}<p>Keep this. Not this sentence, though.</p>`);
+  await write(page, `${TASK}<p>Keep this.</p>`);
+  await goBackTo(page, 'Not this');
+  await page.close({ runBeforeUnload: true });
+  await until('only a keyframe is live', async () => {
+    const answer = await fetch(`${node.http}/channels/yjs:${room}/strokes?last=100&plain=1`, { headers: { authorization: `Bearer ${lee.token}` } });
+    return (await answer.json()).strokes.filter(({ data }) => data).length === 1;
+  });
+});
+
+it('only the teacher has the mark, and her pens down hold for a pupil who comes later', async () => {
+  const room = `${lee.prefix}pens`;
+  const hers = await open(teacher, room);
+  await press(hers, 'Pens down');
+  await saved(hers);
+  const his = await pupil.newPage();
+  await his.goto(`${node.http}/text?room=${room}#token=${await editLink(room)}`);
+  await his.getByText('You can only watch').waitFor();
+  await his.locator('.ProseMirror[contenteditable=false]').waitFor();
+  await hers.locator('.ProseMirror[contenteditable=true]').waitFor();
+  await his.evaluate(() => globalThis.inkmesh.provider.awareness.setLocalStateField('user', { name: 'Ms Lee', user: 'Ms Lee' }));
+  await hers.click('#avatars');
+  const rows = hers.locator('#list li', { hasText: 'Ms Lee' });
+  const marked = rows.filter({ has: hers.getByRole('img', { name: 'Signed in' }) });
+  await until('both are listed', async () => (await rows.count()) === 2 && (await marked.count()) === 1);
+  assert.match(await marked.textContent(), /you/);
+  await hers.keyboard.press('Escape');
+  await press(hers, 'Pens down');
+  await replaceAll(his);
+  await shows(hers, '<p>x</p>');
+});
+
+it('each block has its own direction, also in a download, and the document stores none', async () => {
+  const page = await open(teacher, `${lee.prefix}directions`);
+  await write(page, '<p>שלום.</p><p>Hello all.</p><h2>כותרת</h2><ul><li><p>one</p></li><li><p>שתיים</p></li></ul><p>End.</p>');
+  /** For each block, the side of the window's middle on which its text is. */
+  const sides = (root) => [...root.querySelectorAll('p, h2')].map((block) => {
+    const range = new Range();
+    range.selectNodeContents(block);
+    return range.getBoundingClientRect().left < innerWidth / 2 ? 'left' : 'right';
+  });
+  const expected = ['right', 'left', 'right', 'left', 'right', 'left'];
+  assert.deepEqual(await page.locator('.ProseMirror').evaluate(sides), expected);
+  assert.deepEqual(await page.locator('.ProseMirror li').evaluateAll((items) => items.map((item) => getComputedStyle(item).direction)), ['ltr', 'rtl']);
+  assert.doesNotMatch(await page.evaluate(() => globalThis.inkmesh.doc.getXmlFragment('default').toString()), /dir/);
+  await press(page, 'Download');
+  const [file] = await Promise.all([page.waitForEvent('download'), press(page, 'HTML')]);
+  const plain = await teacher.newPage();
+  await plain.setContent(await readFile(await file.path(), 'utf8'));
+  assert.deepEqual(await plain.locator('body').evaluate(sides), expected);
+});
+
+it('a long text is printed on several sheets, without the controls and cursors', async () => {
+  const room = `${lee.prefix}print`;
+  const [hers, his] = [await open(teacher, room), await open(pupil, room, await editLink(room))];
+  await write(hers, Array.from({ length: 80 }, (_, i) => `<p>Line ${i}</p>`).join(''));
+  await his.getByText('Line 3', { exact: true }).click();
+  await hers.locator('.collaboration-carets__label').waitFor();
+  await hers.emulateMedia({ media: 'print', colorScheme: 'dark' });
+  const printed = await hers.evaluate(() => [document.body.innerText, getComputedStyle(document.querySelector('.ProseMirror')).color]);
+  assert.deepEqual([printed[0].replace(/Line \d+|[\s\u2060]/g, ''), printed[1]], ['', 'rgb(0, 0, 0)']);
+  const sheets = (await hers.pdf({ format: 'A4' })).toString('latin1').match(/\/Type \/Page\b/g).length;
+  assert.ok(sheets >= 3 && sheets <= 5, `${sheets} sheets`);
+
+  const address = his.url();
+  await his.evaluate(() => addEventListener('beforeprint', () => (globalThis.printedHash = location.hash)));
+  await his.pdf();
+  assert.deepEqual(await his.evaluate(() => [globalThis.printedHash, location.href]), ['', address], 'no sheet has the token');
+});

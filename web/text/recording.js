@@ -1,0 +1,65 @@
+// Tells the recorder of the history what happens in the editor and to the page.
+import { ySyncPluginKey } from '@tiptap/y-tiptap';
+import { callNodes } from '../common/calls.js';
+import { cleanTitle } from '../common/title.js';
+import { VersionLog } from '../history/text_log.js';
+import { Recorder } from '../history/text_recorder.js';
+import { editBetween, writeContent } from './content.js';
+
+const TICK_MS = 500;
+/** The part of the size limit that one version may take. The text itself needs the room more. */
+const LIMIT_SHARE = 1 / 4;
+
+/**
+ * Records versions while nodes let this person write. Returns a function that records the text at once.
+ *
+ * @param {import('./history.js').TextParts} parts
+ */
+export function recordVersions({ frame, editor, provider, facts, client, subscription }) {
+  const read = () => ({ title: cleanTitle(facts.get('title')), doc: editor.state.doc });
+  let content = read();
+  const log = new VersionLog(client, subscription);
+  const recorder = new Recorder(log, {
+    content: () => writeContent(content),
+    isSynced: () => provider.synced,
+    // The provider has removed this person's own state when the page closes.
+    people: () => 1 + [...provider.awareness.getStates().keys()].filter((id) => id !== facts.doc.clientID).length,
+    name: () => frame.look.name,
+  });
+  let isRefused = false;
+  const mayRecord = () => !isRefused && provider.authorizedScope !== 'readonly' && client.state.phase !== 'stopped';
+  client.on('refused', (_, error) => {
+    console.warn('inkmesh: a version of the text was refused:', error);
+    isRefused ||= error.code === 'forbidden';
+  });
+
+  /** @param {boolean} isOwn */
+  const note = (isOwn) => {
+    const before = content;
+    content = read();
+    const found = mayRecord() && editBetween(before, content);
+    if (!found) return;
+    const { shift: _, ...edit } = found;
+    if (isOwn) recorder.edited(edit, () => writeContent(before));
+    else recorder.received(found, () => writeContent(before));
+  };
+  editor.on('transaction', ({ transaction }) => {
+    const { isChangeOrigin, isUndoRedoOperation } = transaction.getMeta(ySyncPluginKey) ?? {};
+    note(!isChangeOrigin || isUndoRedoOperation);
+  });
+  facts.observe((_, { local }) => note(local));
+
+  setInterval(() => mayRecord() && recorder.tick(), TICK_MS);
+  document.addEventListener('visibilitychange', () => mayRecord() && recorder.flush());
+  addEventListener('pagehide', () => mayRecord() && recorder.leave());
+
+  const learnLimit = async () => {
+    await subscription.once('live');
+    const { credential } = frame;
+    const token = await credential.strongest();
+    const answer = await callNodes('GET', `channels/${subscription.channel}/files?limit=1`, { token });
+    log.bytesMax = LIMIT_SHARE * ((await answer.json()).size_limit ?? Infinity);
+  };
+  learnLimit().catch((error) => console.warn('inkmesh: the size limit of the text is unknown:', error));
+  return () => void (mayRecord() && recorder.catchUp());
+}
