@@ -244,7 +244,9 @@ export class Marks {
     const [left, top] = frame(together);
     if (!label.isConnected) this.#name.replaceChildren(label);
     this.#name.style.setProperty('--person', color);
-    this.#name.style.transform = `translate(${left}px, ${top}px)`;
+    // The user id at its end must not be cut off.
+    const last = this.canvas.clientWidth - this.#name.offsetWidth;
+    this.#name.style.transform = `translate(${left < this.canvas.clientWidth ? Math.min(left, last) : left}px, ${top}px)`;
   }
 
   close() {

@@ -295,7 +295,7 @@ it('on a phone, what the history says can be read, and its buttons are in two ro
   assert.ok(await isWhole('Click what you want, or drag around it.'));
   await phone.page.mouse.click(100, 225);
   await dialog.getByRole('button', { name: 'Bring this back (1)' }).waitFor();
-  const rows = await dialog.locator('.history-buttons button').evaluateAll((buttons) =>
+  const rows = await dialog.locator('.history-buttons button:visible').evaluateAll((buttons) =>
     new Set(buttons.map((button) => Math.round(button.getBoundingClientRect().bottom / 10))).size);
   assert.equal(rows, 2);
 });

@@ -126,6 +126,9 @@ it('nothing is restored offline or from an incomplete history; a full board is c
   await Promise.all([teacher.live(), pupil.live()]);
   await teacher.add(shape('task', { customData: { text: 'x'.repeat(20_000) } }));
   await allHold([teacher, pupil], 1);
+  for (const window of [pupil, teacher]) await window.page.mouse.move(600, 500);
+  await pupil.page.locator('#board .signed-in').waitFor();
+  assert.equal(await page.locator('#board .signed-in').count(), 0, "the pupil's pointer has no mark");
   await pupil.change('task', { x: 0, customData: {} });
   await sameSceneWhen([teacher, pupil], 'it is moved', ([{ x }]) => x === 0);
   const ballast = (i) => ({ data: { e: shape(`ballast${i}`, { customData: { text: 'x'.repeat(33_000) } }), by: NAME } });
