@@ -25,7 +25,7 @@ add_custom_command(
   # --no-opt: TypeScript and terser are done before V8 gains from optimizing them, which doubles the processor time.
   COMMAND ${NODE_PROGRAM} --no-opt ${CMAKE_CURRENT_SOURCE_DIR}/build.mjs ${CMAKE_CURRENT_BINARY_DIR}/files ${embedded}
   DEPENDS ${installed} build.mjs embed.mjs keep_release.mjs licenses.mjs pack.mjs small_script.mjs released_packages.json ../package.json ../LICENSE
-          browsers.mjs pack_socketio.mjs policy.mjs without_eval.mjs ${sources}
+          browsers.mjs pack_socketio.mjs pdfjs.mjs policy.mjs without_eval.mjs ${sources}
   COMMENT "Bundling the pages"
   VERBATIM)
 

@@ -223,7 +223,8 @@ without gaps or repetitions. It checks the order of the strokes: the exit code i
 stroke with "duplicate":true is probably a second copy of a retried stroke: draw each (client, op) once. A line with
 "removes" removes strokes; one with "first" and without "data" stands for removed strokes.
 
-With --last, standard error names the value of --before that scrolls back to the earlier strokes.
+Strokes of different nodes are printed as they arrive, so sort them by "ts" if their order matters. With --last,
+standard error names the value of --before that scrolls back to the earlier strokes. Those are printed in order.
 
   inkmesh tail http://127.0.0.1:8081 drawing_demo
   inkmesh tail http://127.0.0.1:8081 drawing_demo --live

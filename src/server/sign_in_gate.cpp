@@ -39,11 +39,24 @@ bool wants_to_stay(std::string_view target) {
   return false;
 }
 
+/// What follows `%23` in an address of the start page, up to the first character that no token has. The page decodes it.
+std::optional<std::string_view> escaped_fragment(std::string_view path) {
+  constexpr std::string_view allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-=&%";
+  if (path.rfind('/') != 0) return std::nullopt;  // a relative redirect would go wrong
+  for (const std::string_view begin : {"/boards%23", "/boards%2523", "/%23", "/%2523"}) {
+    if (!starts_with(path, begin)) continue;
+    path.remove_prefix(begin.size());
+    return path.substr(0, path.find_first_not_of(allowed));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<HttpResponse> front_door(std::string_view method, std::string_view target) {
-  if ((method != "GET" && method != "HEAD") || path_of(target) != "/" || !parameter_of(target, "board").empty())
-    return std::nullopt;
+  if (method != "GET" && method != "HEAD") return std::nullopt;
+  if (const auto fragment = escaped_fragment(path_of(target))) return redirect_to("boards#" + std::string(*fragment));
+  if (path_of(target) != "/" || !parameter_of(target, "board").empty()) return std::nullopt;
   // Only the page sees whether a token follows the `#`. With one, this address has always opened the board `demo`.
   return redirect_to(wants_to_stay(target) ? "boards?door=1&stay=1" : "boards?door=1");
 }

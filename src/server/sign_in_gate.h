@@ -11,7 +11,7 @@
 
 namespace inkmesh::server {
 
-/// The redirect for `/` without a board's name. Nothing for other requests.
+/// The redirect for `/` without a board's name, and for an invitation whose `#` a mail program has escaped. Nothing for other requests.
 std::optional<HttpResponse> front_door(std::string_view method, std::string_view target);
 
 /// A request for the route with TokenFrom::proxy.

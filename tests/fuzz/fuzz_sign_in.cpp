@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "access/sign_in.h"
+#include "base/text.h"
 #include "one_secret.h"
 #include "server/sign_in_gate.h"
 #include "services/tokens/code_service.h"
@@ -75,7 +76,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (const auto* wanted = node::for_service<node::CodeWanted>(opened)) expect(valid_client(wanted->code));
   const int status = std::get<server::HttpResponse>(ask("GET", "/access?" + std::string(target), {}, {})).status;
   expect(status == 200 || status == 400);
-  if (const auto door = server::front_door("GET", target)) expect(door->headers.at(0).second.rfind("boards?", 0) == 0);
+  if (const auto door = server::front_door("GET", target))
+    expect(door->headers.at(0).second.find_first_of("?#") == 6 && starts_with(door->headers[0].second, "boards"));
 
   const std::string head = "POST /sign-in HTTP/1.1\r\n" + std::string(text) + "\r\n\r\n";
   const auto vouched = server::vouched_user({true, false, true, head, "/sign-in"}, "X-User");

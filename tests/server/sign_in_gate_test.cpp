@@ -67,6 +67,10 @@ TEST(SignInGate, OnlyTheBareAddressLeadsToTheStartPage) {
   for (const char* target : {"/?board=demo", "/?stay=1&board=a&whole=1", "/pad", "/boards"})
     EXPECT_EQ(location(target), "none") << target;
   EXPECT_EQ(location("/", "POST"), "none");
+  EXPECT_EQ(location("/boards%23sign-in=a.b-c_d"), "boards#sign-in=a.b-c_d");
+  EXPECT_EQ(location("/%2523sign-in%253Da.b)?utm_source=mail"), "boards#sign-in%253Da.b");
+  for (const char* target : {"/boards%23a/b", "/pad%23a", "//%23a", "/boards%2"})
+    EXPECT_EQ(location(target), "none") << target;
 }
 
 }  // namespace

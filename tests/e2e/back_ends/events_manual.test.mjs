@@ -18,14 +18,14 @@ let cluster, blocks, browser;
 before(async () => {
   const prepare = async (created) => {
     await requireTokens(created);
-    created.settings.auth.anonymous = '{chat: write, short: write}';
+    created.settings.auth.anonymous = '{chat: write, short: write, spare: write}';
   };
   cluster = await Cluster.start({ prepare });
   const page = await readFile(path.join(projectRoot, 'docs/apps/events.md'), 'utf8');
   const local = page.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => cluster.nodes[node - 1].http);
   blocks = {};
   for (const [, language, code] of local.matchAll(/^```(\w+)\n(.*?)^```/gms)) (blocks[language] ??= []).push(code);
-  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['1 html', '11 sh', '2 text', '2 js', '2 python']);
+  assert.deepEqual(Object.entries(blocks).map(([language, all]) => `${all.length} ${language}`), ['1 html', '12 sh', '2 text', '2 js', '2 python']);
   browser = await launch();
 });
 after(async () => {
@@ -91,6 +91,13 @@ it('curl follows, resumes at another node, polls, scrolls back, retries and sign
   assert.deepEqual([[...older.strokes, ...newest.strokes].map(({ data }) => data), older.before], [['Hello', 'Only once'], null]);
 
   await until('curl has a signal', async () => await outputOf(command('/signals')) && /^event: signal\ndata: .*"Ann is typing"/m.test(following.stdout));
+});
+
+it('curl removes a message', async () => {
+  const inSpare = (part) => command(part).replace('channels/chat', 'channels/spare');
+  const { origin } = JSON.parse(await outputOf(inSpare('"Hello"')));
+  await outputOf(inSpare('"removes"').replace('ws2~h80c3jzt', origin));
+  await until('the page is empty', async () => JSON.parse(await outputOf(inSpare('strokes?last=50&plain=1'))).strokes.length === 0);
 });
 
 it('the chat in ten lines shows text as text', async (test) => {

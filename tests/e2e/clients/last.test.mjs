@@ -122,7 +122,7 @@ it('the command and the client library scroll back at any node, across short pag
   const oldest = await tail(2, '--last', '1100', `${middle.option}`);
   assert.deepEqual([newest, middle, oldest].map(({ code, data }) => [code, data]), expected.map((data) => [0, data]));
   assert.match(oldest.stderr, /there are no earlier strokes/);
-  for (const [code, ...options] of [[2, newest.option], [2, '--last', '2', '--before', ''], [1, '--last', '2', '--before', 'yesterday']]) {
+  for (const [code, ...options] of [[2, newest.option], [2, '--last', '2', '--before', ''], [2, '--last', '2', '--before', 'null'], [1, '--last', '2', '--before', 'yester~day']]) {
     const refused = await tail(0, ...options.map(String));
     assert.deepEqual([refused.code, refused.data], [code, []], refused.stderr);
     assert.match(refused.stderr, /before/);
