@@ -50,9 +50,10 @@ export async function readWords(place, bytesMax, length) {
   return words.replace(/\s+/g, ' ').trim().slice(0, length);
 }
 
-/** @param {Place} place @param {string} title @param {Progress} progress */
-export async function rename(place, title, { signal }) {
+/** @param {Place} place @param {string} title @param {Progress} progress @param {boolean} isGuest Pens down stops a guest. */
+export async function rename(place, title, { signal }, isGuest) {
   const doc = await documentIn(await request(place));
+  if (isGuest && doc.getMap('inkmesh').get('pens') === 'down') throw new InkmeshError('pens_down', 'the pens are down');
   const before = encodeStateVector(doc);
   doc.getMap('inkmesh').set('title', title);
   await write(place, encodeStateAsUpdate(doc, before), signal);
