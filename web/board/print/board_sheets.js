@@ -1,7 +1,8 @@
 // A board as sheets for paper.js, in vector graphics.
-import { exportToSvg, getCommonBounds } from '@excalidraw/excalidraw';
+import { getCommonBounds } from '@excalidraw/excalidraw';
 import { element } from '../../common/dom.js';
 import { inReadingOrder, isPage } from '../pdf/pages.js';
+import { pictureOf } from './picture.js';
 import { grown, overlap, planSheets, sizeOf } from './sheets.js';
 
 const FRAME_NAME = 24; // its height above the frame
@@ -15,7 +16,7 @@ const AROUND = 1_000; // more than anything sticks out of the bounds of the elem
 /**
  * @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} api
  * @param {import('../../common/texts.js').Texts} texts
- * @returns {Promise<import('./paper.js').Sheet[]>}
+ * @returns {import('./paper.js').Sheet[]}
  */
 export function boardSheets(api, texts) {
   const all = api.getSceneElements();
@@ -27,20 +28,16 @@ export function boardSheets(api, texts) {
   const [x, y] = grown(getCommonBounds(all), AROUND);
   const origin = { id: 'origin of the sheets', type: 'rectangle', x, y, width: 1, height: 1, opacity: 0 };
   const { viewBackgroundColor } = api.getAppState();
-  const appState = { exportBackground: false };
   // People who have chosen a dark canvas draw in light colours.
   const background = isDark(viewBackgroundColor) ? viewBackgroundColor : '';
 
-  const sheets = plan.map(async ({ box, isWide }) => {
+  return plan.map(({ box, isWide }) => {
     const shown = withCompanions(all, (one) => overlap(grown(boxOf(one), 1), box));
-    const options = { appState, files, exportPadding: 0, skipInliningFonts: true };
-    /** @type {SVGSVGElement} */
-    const whole = await exportToSvg({ ...options, elements: [origin, ...shown] });
+    const whole = pictureOf([origin, ...shown], files);
     const isIncomplete = shown.some((one) => one.type === 'image' && !files[one.fileId]);
     const part = [box[0] - x, box[1] - y, ...sizeOf(box)];
     return { picture: cropped(whole, part, background), isWide, note: isIncomplete ? texts.incomplete : undefined };
   });
-  return Promise.all(sheets);
 }
 
 /** The bounds of elements, by id. @param {readonly Shape[]} elements */

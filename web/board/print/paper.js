@@ -1,5 +1,8 @@
 // Printing, for boards and pads: while the browser prints, paper.css shows sheets in place of the page.
+import { atMost } from '../../common/at_most.js';
 import { element } from '../../common/dom.js';
+
+const IMAGES_MS = 2_000; // a broken image never loads
 
 /** An outline like those of `ICONS` in common/dom.js. */
 export const PRINTER = 'M7 9V4h10v5M7 17H4V9h16v8h-3M7 14h10v6H7z';
@@ -15,15 +18,14 @@ export const PRINTER = 'M7 9V4h10v5M7 17H4V9h16v8h-3M7 14h10v6H7z';
  * Takes over all ways to print.
  *
  * @param {import('../../common/frame.js').Frame} frame
- * @param {() => Sheet[] | Promise<Sheet[]>} makeSheets It must wait for no timer, file or image, because the print command of the
- *     browser's menu does not wait.
+ * @param {() => Sheet[]} makeSheets
  * @returns {{print: () => Promise<void>, end: () => void}} `print` opens the browser's dialog.
  */
 export function installPrinting(frame, makeSheets) {
   const paper = element('div', { id: 'paper' });
   let isPrepared = false;
-  const fill = async () => {
-    const allowed = frame.gate.isShown ? [] : await makeSheets();
+  const fill = () => {
+    const allowed = frame.gate.isShown ? [] : makeSheets();
     const sheets = allowed.map(({ picture, isWide, note }) =>
       element('div', { className: isWide ? 'sheet wide' : 'sheet' }, picture, note ? element('p', {}, note) : ''),
     );
@@ -31,7 +33,9 @@ export function installPrinting(frame, makeSheets) {
     document.body.append(paper);
   };
   const print = async () => {
-    await fill(); // within print(), promises do not continue
+    fill();
+    const loads = Array.from(paper.querySelectorAll('image'), (image) => new Promise((done) => (image.onload = done)));
+    await atMost(IMAGES_MS, Promise.all(loads));
     isPrepared = true;
     window.print();
     isPrepared = false;
@@ -47,7 +51,7 @@ export function installPrinting(frame, makeSheets) {
   const { signal } = ending;
   addEventListener('keydown', printByKey, { capture: true, signal });
   // The sheets stay until the next print, because phones lay them out again after `afterprint`.
-  addEventListener('beforeprint', () => void (isPrepared || fill()), { signal });
+  addEventListener('beforeprint', () => isPrepared || fill(), { signal });
   const end = () => {
     ending.abort();
     paper.remove();
