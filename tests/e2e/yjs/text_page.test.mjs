@@ -273,6 +273,7 @@ it('an edit that no node can store is not called saved, and can be discarded', a
   await saved(ann.page);
   await ann.page.evaluate(() => globalThis.inkmesh.doc.getMap('other').set('large', 'x'.repeat(300_000)) && undefined);
   await ann.page.locator('.mark', { hasText: 'not saved' }).waitFor();
+  await isKept(ann.page);
   await ann.page.reload();
   await ann.page.getByRole('button', { name: 'Discard unsaved changes' }).click();
   await saved(ann.page);
