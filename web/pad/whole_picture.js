@@ -8,6 +8,7 @@ import { around, boxOf, paint } from './ink.js';
 
 const SCALE_MAX = 2; // pixels of a board unit
 const [AREA_MAX_PX, SIDE_MAX_PX] = [16e6, 16_000]; // the largest canvas of an iPhone, and less than the longest of each browser
+const PAPER_PX = 3_500; // the long side of A4 with 300 dpi
 const MARGIN_PX = 24;
 const SIDE_MIN = 400; // board units. A single dot does not fill a sheet
 
@@ -15,27 +16,29 @@ const SIDE_MIN = 400; // board units. A single dot does not fill a sheet
  * The size of the picture of a box, and the place of its top left corner.
  *
  * @param {import('./ink.js').Box} box
+ * @param {number} [sideMax] In pixels.
  */
-export function frameOf({ left, top, right, bottom }) {
+export function frameOf({ left, top, right, bottom }, sideMax = SIDE_MAX_PX) {
   const [wide, high] = [right - left, bottom - top].map((side) => Math.max(side, SIDE_MIN));
-  const scale = Math.min(SCALE_MAX, SIDE_MAX_PX / Math.max(wide, high), 0.97 * Math.sqrt(AREA_MAX_PX / wide / high));
+  const scale = Math.min(SCALE_MAX, sideMax / Math.max(wide, high), 0.97 * Math.sqrt(AREA_MAX_PX / wide / high));
   const [width, height] = [wide, high].map((side) => Math.ceil(side * scale) + 2 * MARGIN_PX);
   const place = { x: (left + right - width / scale) / 2, y: (top + bottom - height / scale) / 2, scale };
   return { width, height, place };
 }
 
-/** Undefined for an empty pad. @param {import('../client/inkmesh.js').Editor} drawing */
-function wholePicture({ strokes, waiting }) {
+/** Undefined for an empty pad. @param {import('../client/inkmesh.js').Editor} drawing @param {number} [sideMax] */
+function wholePicture({ strokes, waiting }, sideMax) {
   const inks = [...strokes, ...waiting].flatMap((/** @type {any} */ { ink }) => ink ?? []);
   const visible = inks.filter(({ color }) => color);
   if (visible.length === 0) return undefined;
-  const { width, height, place } = frameOf(around(visible.map(boxOf)));
+  const { width, height, place } = frameOf(around(visible.map(boxOf)), sideMax);
   const canvas = element('canvas', { width, height });
   const context = canvas.getContext('2d');
   for (const ink of inks) paint(context, ink, place);
   context.resetTransform();
   Object.assign(context, { globalCompositeOperation: 'destination-over', fillStyle: '#fff' });
   context.fillRect(0, 0, width, height);
+  context.getImageData(0, 0, 1, 1); // otherwise Chromium prints the commands instead of the pixels, at a rounded scale
   return canvas;
 }
 
@@ -50,7 +53,7 @@ function wholePicture({ strokes, waiting }) {
  */
 export function installPaperMenu({ drawing, frame, texts, say }) {
   const { print } = installPrinting(frame, () => {
-    const picture = wholePicture(drawing);
+    const picture = wholePicture(drawing, PAPER_PX);
     return picture ? [{ picture, isWide: picture.width > picture.height }] : [];
   });
   const save = () => {

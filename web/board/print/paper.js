@@ -31,6 +31,7 @@ export function installPrinting(frame, makeSheets) {
     );
     paper.replaceChildren(...sheets);
     document.body.append(paper);
+    document.body.style.setProperty('page', allowed[0]?.isWide ? 'wide' : 'tall'); // Firefox takes the first page's name from here
   };
   const print = async () => {
     fill();
