@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -105,7 +106,13 @@ std::string difference(const Strokes& got, const Strokes& painted) {
   for (std::size_t at = 0; at < std::max(got.size(), painted.size()); ++at) {
     const std::string has = at < got.size() ? painting::place_of(*got[at]) : "nothing";
     const std::string wanted = at < painted.size() ? painting::place_of(*painted[at]) : "nothing";
-    if (has != wanted) return join("has ", has, " in place of ", wanted, " at index ", at);
+    if (has == wanted) continue;
+    return std::string("has ")
+        .append(has)
+        .append(" in place of ")
+        .append(wanted)
+        .append(" at ")
+        .append(std::to_string(at));
   }
   return {};
 }
