@@ -1,6 +1,6 @@
-// node screenshots.mjs FOLDER
+// node screenshots.mjs FOLDER [PICTURE...]
 //
-// Takes the pictures of the README and the manual.
+// Takes the pictures of the README and the manual: those that are named, such as share.png, or else all.
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { launch } from './support/browser.mjs';
@@ -101,18 +101,30 @@ async function takeStartPage(browser, [url], file) {
 }
 
 /** A teacher has signed in, and opens Share. The name of the host is not localhost, about which Share would warn. */
-async function takeShare(browser, [url], file, dev) {
+async function openShare(browser, url, dev, viewport) {
   const [, token] = await until('the invitation', () => /#sign-in=(\S+)\n/.exec(dev.stdout));
   const [board, host] = [`${prefixOf(token)}0123456789abcdef`, url.replace('127.0.0.1', 'board.test')];
   await drawScene(url, board, { authorization: `Bearer ${token}` });
-  const page = await browser.newPage({ viewport: SIZE });
+  const page = await browser.newPage({ viewport });
   await page.goto(`${host}/boards#sign-in=${token}`);
   await page.getByRole('button', { name: 'Signed in as' }).waitFor();
   await page.goto(`${host}/?board=${board}&stay=1`);
   await saved(page);
   await rename(page, 'Garden plan');
   await page.getByRole('button', { name: 'Share' }).click();
+  return page;
+}
+
+async function takeShare(browser, [url], file, dev) {
+  const page = await openShare(browser, url, dev, SIZE);
   await sleep(1_500);
+  await page.screenshot({ path: file });
+}
+
+async function takeJoinCode(browser, [url], file, dev) {
+  const page = await openShare(browser, url, dev, { width: 1040, height: 585 });
+  await page.getByRole('button', { name: 'Join code' }).first().click();
+  await page.locator('.typed-code strong').waitFor();
   await page.screenshot({ path: file });
 }
 
@@ -132,8 +144,18 @@ async function takeCluster(browser, urls, file) {
 
 const folder = path.resolve(process.argv[2] ?? '.');
 await mkdir(folder, { recursive: true });
-const PICTURES = [[takeBoard, 3, 'board.png'], [takeStartPage, 1, 'boards.png'], [takeShare, 1, 'share.png', ['--sign-in']], [takeCluster, 5, 'cluster.png']];
+const PICTURES = [
+  [takeBoard, 3, 'board.png'],
+  [takeStartPage, 1, 'boards.png'],
+  [takeShare, 1, 'share.png', ['--sign-in']],
+  [takeJoinCode, 1, 'join_code.png', ['--sign-in']],
+  [takeCluster, 5, 'cluster.png'],
+];
+const wanted = process.argv.slice(3);
+const unknown = wanted.find((name) => !PICTURES.some(([, , file]) => file === name));
+if (unknown) throw new Error(`there is no picture ${unknown}`);
 for (const [take, nodes, file, options] of PICTURES) {
+  if (wanted.length > 0 && !wanted.includes(file)) continue;
   const browser = await launch();
   const { dev, urls } = await startDev(await temporaryFolder(), 'pictures', { nodes, options });
   try {
