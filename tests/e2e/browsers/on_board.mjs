@@ -12,6 +12,21 @@ export async function hasShapes(person, ...types) {
   await saved(person);
 }
 
+export async function chooseInBoardMenu(person, item) {
+  await person.click('[data-testid=main-menu-trigger]');
+  await person.click('.dropdown-menu-item', item);
+}
+
+/** @param {Buffer} bytes @param {string} name @param {string} type */
+export function dropFile(person, bytes, name, type) {
+  return person.run((content, fileName, fileType) => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([new Uint8Array(content)], fileName, { type: fileType }));
+    const drop = new MouseEvent('drop', { bubbles: true, cancelable: true, clientX: 320, clientY: 400 });
+    document.querySelector('.excalidraw-container').dispatchEvent(Object.assign(drop, { dataTransfer }));
+  }, [...bytes], name, type);
+}
+
 export const hasTool = (person, tool) =>
   person.until(`the tool is ${tool}`, (type) => window.inkmesh.excalidraw.getAppState().activeTool.type === type, tool);
 

@@ -45,7 +45,7 @@ export class Person {
   }
 
   /** Waits for the page that `action` leads to, and collects its errors from then on. Earlier ones cause a start notice. */
-  async #navigate(action) {
+  async navigate(action) {
     await this.assertNoErrors();
     await this.run(() => void (window.isLeft = true));
     await action();
@@ -63,16 +63,16 @@ export class Person {
   }
 
   open(address) {
-    return this.#navigate(() => this.driver.get(address));
+    return this.navigate(() => this.driver.get(address));
   }
 
   follow(selector, text) {
-    return this.#navigate(() => this.click(selector, text));
+    return this.navigate(() => this.click(selector, text));
   }
 
   /** WebDriver's own command would bypass the service worker. */
   reload() {
-    return this.#navigate(() => this.run(() => void setTimeout(() => location.reload(), 50)));
+    return this.navigate(() => this.run(() => void setTimeout(() => location.reload(), 50)));
   }
 
   async click(selector, text = '') {
@@ -105,6 +105,11 @@ export class Person {
     await this.until(`${selector} takes text`, (field) => document.activeElement.matches(`${field}:read-write`), selector);
     await this.run(() => document.activeElement.select());
     await this.type(...keys);
+  }
+
+  async closePanel(selector) {
+    await this.type(Key.ESCAPE);
+    await this.until(`${selector} is closed`, (panel) => document.querySelector(panel).getClientRects().length === 0, selector);
   }
 
   /** @param {number} width Of the page, without the window's frame. */

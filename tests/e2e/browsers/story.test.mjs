@@ -1,54 +1,26 @@
 // A teacher's lesson on a cluster with sign-in, in any browser: see README.md. Three nodes are behind the shipped nginx.conf.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
-import path from 'node:path';
 import { after, before, describe } from 'node:test';
 import { Key } from 'selenium-webdriver';
-import { startNginx } from '../support/balancer.mjs';
-import { freePort, sleep, until } from '../support/process.mjs';
-import { invite, startWithSignIn } from '../support/sign_in.mjs';
-import { makeCertificate } from '../support/tokens.mjs';
+import { until } from '../support/process.mjs';
+import { invite } from '../support/sign_in.mjs';
 import { PNG } from './engines.mjs';
 import { draw, hasShapes, saved } from './on_board.mjs';
 import { startProxy } from './proxy.mjs';
-import { DESK, FINGER, PHONE, arrive, browser, leaveAll, screenshotFolder, step } from './steps.mjs';
+import { addressOf, picture, startSchool } from './school.mjs';
+import { DESK, FINGER, PHONE, arrive, browser, leaveAll, step } from './steps.mjs';
 
 const decodeQr = createRequire(new URL('../../../web/', import.meta.url))('jsqr');
-
-const TRANSITION_MS = 200;
 
 /** To spare browsers, `phone` is first a stranger's, then a parent's, and at last the teacher's. */
 let teacher, pupil, phone;
 let cluster, nginx, address, invitation;
 const links = {};
-let pictures = 0;
-
-async function startSchool() {
-  const port = await freePort();
-  address = `http://127.0.0.1:${port}`;
-  cluster = await startWithSignIn({
-    nodes: 3,
-    settings: { trusted_proxies: '[127.0.0.1]' },
-    prepare: async (created) => {
-      const yaml = created.yaml.bind(created);
-      created.yaml = (...values) => yaml(...values).replace(/client: (\S+)/g, `client: {listen: "$1", advertise: "${address}"}`);
-      created.certificate = await makeCertificate(created.folder);
-    },
-  });
-  // Browsers would refuse the certificate. They trust 127.0.0.1 as they trust HTTPS.
-  nginx = await startNginx(cluster, 'nginx.conf', (text) => text.replace('ssl_protocols', `listen 127.0.0.1:${port}; $&`));
-}
-
-async function picture(name, person) {
-  await sleep(TRANSITION_MS);
-  await person.screenshot(path.join(await screenshotFolder(), `${String(++pictures).padStart(2, '0')}-${name}.png`));
-}
-
-const addressOf = (person) => person.run(() => location.href);
 
 /** Shows the code of a link in the open Share panel, and reads it from the screen. @param {'write' | 'read'} right */
 async function scan(right, label) {
-  await teacher.click(`.made-link.${right} fieldset:enabled button`, 'QR code');
+  await teacher.click(`.made-link.${right} fieldset:enabled button`, 'Join code');
   await teacher.sees('#projected h2', label);
   const link = await until('the code can be read', async () => {
     const { data, width, height } = PNG.sync.read(Buffer.from(await teacher.driver.takeScreenshot(), 'base64'));
@@ -67,9 +39,9 @@ async function chooseInMenu(item) {
   await phone.click('dialog.menu button', item);
 }
 
-describe(`a lesson in ${browser}`, () => {
+describe(`a teacher's story in ${browser}`, () => {
   before(async () => {
-    await startSchool();
+    ({ address, cluster, nginx } = await startSchool());
     [teacher, pupil, phone] = await arrive(await startProxy(cluster.nodes[0]), ['usual', DESK], ['private', PHONE], ['usual', PHONE]);
   });
   after(async () => {

@@ -9,7 +9,7 @@ import { Cluster } from '../support/cluster.mjs';
 import { sleep } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
 import { assertFontIsSubset, catchSavedFiles } from './exports.mjs';
-import { draw, hasShapes, hasTool, saved } from './on_board.mjs';
+import { chooseInBoardMenu, draw, dropFile, hasShapes, hasTool, saved } from './on_board.mjs';
 import { startProxy } from './proxy.mjs';
 import { DESK, FINGER, PEN, PHONE, arrive, browser, leave, leaveAll, screenshotFolder, screenshots, step } from './steps.mjs';
 
@@ -47,7 +47,7 @@ async function share(name) {
   await teacher.sees('#qr svg');
   const link = await teacher.run(() => document.querySelector('#sharing input').value);
   if (name) await picture(name);
-  await closePanel(teacher, '#sharing');
+  await teacher.closePanel('#sharing');
   return link;
 }
 
@@ -55,11 +55,6 @@ async function share(name) {
 async function exported(format) {
   await teacher.click(`[aria-label="Export to ${format}"]`);
   return teacher.until(`a ${format} file`, () => window.savedFiles.pop()?.text());
-}
-
-async function closePanel(person, selector) {
-  await person.type(Key.ESCAPE);
-  await person.until(`${selector} is closed`, (panel) => document.querySelector(panel).getClientRects().length === 0, selector);
 }
 
 describe(`all pages in ${browser}`, () => {
@@ -93,22 +88,17 @@ describe(`all pages in ${browser}`, () => {
     await pupil.sees('#title', 'Garden');
     await pupil.click('#avatars');
     await pupil.fill('#name', 'Ben', Key.RETURN);
-    await closePanel(pupil, '#people');
+    await pupil.closePanel('#people');
     await draw(pupil, 'ellipse', [60, 400], FINGER);
     await hasShapes(teacher, 'rectangle', 'ellipse');
     await teacher.click('#avatars');
     await teacher.sees('#people', 'Ben');
     await picture('people');
-    await closePanel(teacher, '#people');
+    await teacher.closePanel('#people');
   });
 
   step('a dropped image is scaled down and reaches the other person', async () => {
-    await teacher.run((bytes) => {
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([new Uint8Array(bytes)], 'photo.png', { type: 'image/png' }));
-      const drop = new MouseEvent('drop', { bubbles: true, cancelable: true, clientX: 320, clientY: 400 });
-      document.querySelector('.excalidraw-container').dispatchEvent(Object.assign(drop, { dataTransfer }));
-    }, [...png(1600, 20)]);
+    await dropFile(teacher, png(1600, 20), 'photo.png', 'image/png');
     await hasShapes(pupil, 'rectangle', 'ellipse', 'image');
     await pupil.until('the image can be shown', async () => {
       const image = Object.assign(new Image(), { src: Object.values(window.inkmesh.excalidraw.getFiles())[0].dataURL });
@@ -121,8 +111,7 @@ describe(`all pages in ${browser}`, () => {
   step('the history brings back a deleted shape', async () => {
     await pupil.click('[aria-label=Undo]');
     await hasShapes(teacher, 'rectangle', 'image');
-    await teacher.click('[data-testid=main-menu-trigger]');
-    await teacher.click('.dropdown-menu-item', 'History');
+    await chooseInBoardMenu(teacher, 'History');
     await teacher.sees('.history-line input:focus');
     await teacher.type(Key.END, Key.ARROW_LEFT);
     await picture('history');
