@@ -8,7 +8,7 @@ import { around, boxOf, paint } from './ink.js';
 
 const SCALE_MAX = 2; // pixels of a board unit
 const [AREA_MAX_PX, SIDE_MAX_PX] = [16e6, 16_000]; // the largest canvas of an iPhone, and less than the longest of each browser
-const PAPER_PX = 3_500; // the long side of A4 with 300 dpi
+const PAPER_PX = 3_500; // A4 with 300 dpi. Chromium prints a larger canvas too small, because it rounds the scale down
 const MARGIN_PX = 24;
 const SIDE_MIN = 400; // board units. A single dot does not fill a sheet
 
@@ -38,7 +38,6 @@ function wholePicture({ strokes, waiting }, sideMax) {
   context.resetTransform();
   Object.assign(context, { globalCompositeOperation: 'destination-over', fillStyle: '#fff' });
   context.fillRect(0, 0, width, height);
-  context.getImageData(0, 0, 1, 1); // otherwise Chromium prints the commands instead of the pixels, at a rounded scale
   return canvas;
 }
 
