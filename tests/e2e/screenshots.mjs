@@ -87,7 +87,7 @@ async function takeStartPage(browser, [url], file) {
   await drawScene(url);
   for (const [i, color] of ['#2667ff', '#2a9d5c', '#e5383b'].entries())
     await publish(url, 'waves', i + 1, { t: 'pen', c: color, w: 6, p: wave.map(([x, y]) => [x, y * (i + 1) + 70 * i]) });
-  const page = await browser.newPage({ viewport: { width: 1040, height: 512 } });
+  const page = await browser.newPage({ viewport: { width: 1040, height: 572 } });
   for (const [address, title] of [['text?room=minutes', 'Minutes'], ['pad?board=waves', 'Pond sketch'], ['?board=garden', 'Garden plan']]) {
     await page.goto(`${url}/${address}`);
     await saved(page);
