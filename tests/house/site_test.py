@@ -42,7 +42,8 @@ class Site(unittest.TestCase):
         cls.addClassCleanup(temporary.cleanup)
         cls.folder = Path(temporary.name).resolve()
         subprocess.run([ROOT / 'scripts/site', cls.folder], check=True)
-        cls.pages = {path: Page(path) for path in cls.folder.rglob('*.html')}
+        # The examples are files to download, which have their own servers.
+        cls.pages = {path: Page(path) for path in cls.folder.rglob('*.html') if path.parent.name != 'examples'}
 
     def test_each_link_resolves(self) -> None:
         broken = []
