@@ -48,7 +48,7 @@ export class BestTokens {
     return this.#verdicts.get(token) === true;
   }
 
-  /** @param {Entry[]} entries @param {string} user Whose they are. @returns {Entry[]} By what nodes have said so far. */
+  /** @param {Entry[]} entries @param {string} user Whose they are. @returns {Entry[]} By what nodes have answered so far. */
   apply(entries, user) {
     const all = new Set([this.#pageToken, ...entries.map(({ token }) => token)]);
     const usable = [...all].filter((token) => token && !hasExpired(token) && !this.isRefused(token));
@@ -90,7 +90,7 @@ export class BestTokens {
     return this.#verdicts.get(token);
   }
 
-  /** Asks nodes what apply() has lacked. @returns {Promise<boolean>} Whether they have said anything. Never rejects. */
+  /** Asks nodes what apply() has lacked. @returns {Promise<boolean>} Whether they have answered. Never rejects. */
   async check() {
     const doubtful = [...this.#doubtful];
     this.#doubtful.clear();

@@ -58,7 +58,7 @@ export function readCode(typed) {
 /**
  * The part of an editor's address that follows the address of its node, with only the parameters that a shared link has.
  *
- * @param {unknown} path Such as `/pad?board=plan#token=…`. Whoever knows a code can send anything.
+ * @param {unknown} path Such as `/pad?board=plan#token=…`. Anybody who knows a code can send anything.
  * @returns {string | undefined} Undefined if it leads anywhere else, or has a personal token.
  */
 export function checkedPath(path) {

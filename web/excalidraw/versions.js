@@ -116,7 +116,7 @@ export class Versions {
   }
 
   /**
-   * Replaces all versions of some elements, whoever has made them. Erasing comes first, and needs no room.
+   * Replaces all versions of some elements, by any author. Erasing comes first, and needs no room.
    *
    * @param {Map<string, import('./elements.js').Element | undefined>} elements By id. Undefined erases the element.
    * @param {string | undefined} by The person's name.

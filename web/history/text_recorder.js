@@ -112,7 +112,7 @@ export class Recorder {
     if (this.#edits && this.#log.isLive) this.#record(this.#text.content());
   }
 
-  /** Records the text now, whoever has changed it. */
+  /** Records the text now, no matter who has changed it. */
   catchUp() {
     if (!this.#log.isLive || !this.#text.isSynced()) return;
     this.#record(this.#text.content(), this.#log.isIdle && this.#now() >= this.#log.compactAt);
