@@ -9,6 +9,7 @@ const COMMANDS = {
   executeScript: 'WebDriver:ExecuteScript',
   get: 'WebDriver:Navigate',
   getWindowRect: 'WebDriver:GetWindowRect',
+  printPage: 'WebDriver:Print',
   quit: 'Marionette:Quit',
   screenshot: 'WebDriver:TakeScreenshot',
   setWindowRect: 'WebDriver:SetWindowRect',
