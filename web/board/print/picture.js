@@ -33,8 +33,9 @@ function exportNow(options) {
   /** @type {any} */
   let root;
   const create = document.createElementNS.bind(document);
-  document.createElementNS = (/** @type {unknown[]} */ ...values) => {
-    const made = create(...values);
+  /** @type {(namespace: string, tag: string) => any} */
+  document.createElementNS = (namespace, tag) => {
+    const made = create(namespace, tag);
     root ??= made;
     return made;
   };
