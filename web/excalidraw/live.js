@@ -90,7 +90,8 @@ export class LiveElements {
   }
 
   /**
-   * The unfinished version of an element, unless the stored one is as new.
+   * The unfinished version of an element, unless the stored one is as new. Then the change has ended, so it does not come back if the
+   * stored version is erased.
    *
    * @param {string} id
    * @param {import('./elements.js').Element | undefined} stored
@@ -98,7 +99,11 @@ export class LiveElements {
    */
   get(id, stored) {
     const live = this.#elements.get(id);
-    if (!live || live.change.version <= (stored?.version ?? 0)) return undefined;
+    if (!live) return undefined;
+    if (live.change.version <= (stored?.version ?? 0)) {
+      this.end(id);
+      return undefined;
+    }
     const before = live.whole && live.whole.version > (stored?.version ?? 0) ? live.whole : stored;
     const element = { ...before, ...live.change };
     return isElement(element) ? element : undefined;

@@ -189,6 +189,12 @@ test('an unfinished change ends with the stored version, with its author, or aft
   const { live } = send([{ ...before, x: 5 }], { before });
   assert.equal(live.get('box', before).x, 5);
   assert.equal(live.get('box', { ...before, version: 5 }), undefined, 'the finished change is here');
+  assert.equal(live.get('box', before), undefined, 'the finished change is undone');
+  live.take('ann', box({ id: 'new', version: 1 }), 0);
+  assert.equal(live.get('new', box({ id: 'new', version: 1 })), undefined);
+  assert.equal(live.get('new', undefined), undefined, 'the new shape is erased');
+  live.take('bob', { id: 'box', version: 5, x: 8 }, 0);
+  assert.equal(live.get('box', before).x, 8, 'the next person need not wait');
   assert.equal(
     live.sweep(() => true, 4_999),
     false,
