@@ -13,6 +13,7 @@ import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { personLabel } from './person_label.js';
 import { restoreBoard } from './restore_board.js';
+import { showsAny } from './reveal.js';
 import { deletedBy, hidingKind, imagesAt, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
 import { showable } from './showable.js';
 import { titleIn, titleKind } from './title.js';
@@ -146,10 +147,7 @@ class BoardHistory extends HistoryPage {
   }
 
   #reveal(step, changed) {
-    const [left, top, right, bottom] = getCommonBounds(changed);
-    const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
-    const now = { x: -scrollX, y: -scrollY, scale: zoom.value };
-    const view = this.viewFor(step, { left, top, right, bottom }, now, ZOOM_MIN);
+    const view = this.viewFor(step, boxAround(changed), placeOf(this.#viewer), ZOOM_MIN);
     if (view)
       this.#viewer.updateScene({ appState: { scrollX: -view.x, scrollY: -view.y, zoom: { value: view.scale } } });
   }
@@ -202,7 +200,7 @@ class BoardHistory extends HistoryPage {
       this.panel.hint = texts.nothingMissing;
       return;
     }
-    const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
+    const { scrollX, scrollY, zoom } = (showsSome(api, this.#then.elements) ? api : this.#viewer).getAppState();
     this.close();
     const appState = { scrollX, scrollY, zoom, selectedElementIds: {}, selectedGroupIds: {} };
     api.updateScene({ appState, captureUpdate: CaptureUpdateAction.NEVER });
@@ -275,6 +273,24 @@ function viewOf(api, around = 0) {
     (1 + around) * wide - scrollX,
     (1 + around) * high - scrollY,
   ];
+}
+
+function boxAround(elements) {
+  const [left, top, right, bottom] = getCommonBounds(elements);
+  return { left, top, right, bottom };
+}
+
+/** An editor's view, as reveal.js takes it. @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} api */
+function placeOf(api) {
+  const { scrollX, scrollY, zoom } = api.getAppState();
+  return { x: -scrollX, y: -scrollY, scale: zoom.value };
+}
+
+/** Whether any of these stored elements would be in an editor's window. */
+function showsSome(api, elements) {
+  const near = nearOf(elements, viewOf(api)).map(showable).filter(Boolean);
+  const boxes = near.map((one) => boxAround([one]));
+  return showsAny(boxes, placeOf(api), api.getAppState());
 }
 
 /** @type {(inner: number[], outer: number[]) => boolean} */

@@ -29,3 +29,18 @@ export function reveal(box, { x, y, scale }, free, scaleMin) {
     scale: next,
   };
 }
+
+/**
+ * Whether a window shows any of these parts. After "Back to how it was", the person keeps such a view, because the history may have
+ * zoomed far out to show what was deleted.
+ *
+ * @param {Box[]} boxes On the drawing.
+ * @param {{x: number, y: number, scale: number}} view As for reveal().
+ * @param {{width: number, height: number}} size Of the window, in pixels.
+ */
+export function showsAny(boxes, { x, y, scale }, { width, height }) {
+  return boxes.some(
+    ({ left, top, right, bottom }) =>
+      right >= x && left <= x + width / scale && bottom >= y && top <= y + height / scale,
+  );
+}

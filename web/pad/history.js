@@ -4,6 +4,7 @@ import { element } from '../common/dom.js';
 import { HistoryPage } from '../history/page.js';
 import { personLabel } from '../history/person_label.js';
 import { restorePad } from '../history/restore_pad.js';
+import { showsAny } from '../history/reveal.js';
 import { placeOf } from '../history/timeline.js';
 import { titleIn, titleKind } from '../history/title.js';
 import { showUndoNotice } from '../history/undo_notice.js';
@@ -147,7 +148,9 @@ class PadHistory extends HistoryPage {
       return;
     }
     this.close();
-    this.#todaysView.set(this.#view.place);
+    const boxes = this.#then.strokes.flatMap(({ ink }) => (ink ? boxOf(ink) : []));
+    if (!showsAny(boxes, this.#todaysView.place, { width: innerWidth, height: innerHeight }))
+      this.#todaysView.set(this.#view.place);
     const hideNotice = showUndoNotice(texts, () => drawing.undo(), { drawing, frame });
     void drawing.once('steps').then(hideNotice); // from then on, an undo means another step
   }
