@@ -28,6 +28,7 @@ export function showUndoNotice(texts, undo, { drawing, frame } = {}) {
     if (notice.contains(document.activeElement) && focused instanceof HTMLElement) focused.focus();
     clearTimeout(timer);
     for (const end of ends.splice(0)) end?.();
+    if (notice.isConnected) document.body.classList.remove('has-undo-notice');
     notice.remove();
   };
   const update = () => {
@@ -48,6 +49,7 @@ export function showUndoNotice(texts, undo, { drawing, frame } = {}) {
   // The page itself reports a refused change.
   ends.push(drawing?.client.on('state', update), drawing?.client.on('refused', hide), frame?.on('watching', hide));
   document.body.append(notice);
+  document.body.classList.add('has-undo-notice');
   update();
   hideLast = hide;
   return hide;
