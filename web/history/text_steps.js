@@ -35,7 +35,9 @@ export function readTextSteps(versions, changes) {
     const counts = { drawn: added, changed: added + deleted > 0 ? 0 : 1, removed: deleted };
     steps.push({ ts: version.stroke.ts, person, counts, changes: [authored[i]], version, repeats: [] });
   }
-  const people = [...new Set(steps.map(({ person }) => person))];
+  // The text as a page first found it is nobody's change.
+  const changed = steps.filter(({ version }, i) => i > 0 || version.edits);
+  const people = [...new Set(changed.map(({ person }) => person))];
   return { steps, people: people.sort((a, b) => b.steps - a.steps) };
 }
 

@@ -89,6 +89,19 @@ test('a pupil alone with a text that has no history replaces it and is gone', ()
   }
 });
 
+test('the list of people has an unknown person only after a change by one', () => {
+  for (const room of [new TextRoom(), oldText()]) {
+    const page = room.open('Ann');
+    room.pass(3_000);
+    page.edit(0, 0, 'Hello');
+    room.pass(20_000);
+    assert.deepEqual(room.names, ['Ann']);
+    room.doc.getText().insert(0, 'from a back end');
+    room.pass(20_000);
+    assert.deepEqual(room.names.sort(), ['Ann', undefined]);
+  }
+});
+
 test("an open page saves what a script deletes, and the deletion is not in its person's name", () => {
   const room = new TextRoom();
   const teacher = room.open('Ms Lee');

@@ -90,6 +90,11 @@ export class TextRoom {
     return steps.map((step) => ({ ...step, content: contentOf(step, versions) }));
   }
 
+  /** The names that the history view lists. */
+  get names() {
+    return readTextSteps(new Versions(), timelineOf(this.strokes).changes).people.map(({ name }) => name);
+  }
+
   /** @param {string} name */
   open(name) {
     return new TextPage(this, name);
