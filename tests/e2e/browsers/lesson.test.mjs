@@ -11,6 +11,7 @@ import { addressOf, picture, startSchool } from './school.mjs';
 import { DESK, FINGER, PHONE, arrive, browser, leaveAll, screenshots, step } from './steps.mjs';
 
 const TEACHER = 'Ms Lee';
+const PROJECTOR = 1024;
 const PAGES = ['image', 'image', 'image'];
 const TASK = 'Describe your street.';
 
@@ -28,11 +29,18 @@ async function create(kind, title) {
   await teacher.fill('#title', title, Key.RETURN);
 }
 
-async function joinByCode(name) {
+/** @param {number[]} [widths] Other screens on which the code must be whole. */
+async function joinByCode(name, widths = []) {
   await teacher.click('#share');
   await teacher.click('.made-link.write fieldset:enabled button', 'Join code');
   await teacher.sees('.typed-code strong', '-');
   const [where, code] = await teacher.run(() => ['bdi', 'strong'].map((part) => document.querySelector(`.typed-code ${part}`).textContent));
+  for (const width of [...widths, DESK]) {
+    await teacher.resize(width);
+    const fits = await teacher.run(() => [...document.querySelectorAll('.typed-code strong')].every((one) => one.scrollWidth <= one.clientWidth));
+    assert.ok(fits, `the code is cut off at ${width} pixels`);
+    if (screenshots && width !== DESK) await picture(`${name}-shown-code-${width}`, teacher);
+  }
   await pupil.open(`http://${where}`);
   await pupil.fill('#door #join input', code.toLowerCase());
   await pictures(`${name}-code`, teacher, pupil);
@@ -58,12 +66,13 @@ async function takeName(name) {
 
 const isWatching = (wanted) => pupil.until(`watching is ${wanted}`, (is) => window.inkmesh.excalidraw.getAppState().viewModeEnabled === is, wanted);
 
-/** Runs in a page. The controls that the notice on the pens covers. */
-function coveredByNotice() {
-  const notice = document.querySelector('#pens-notice').getBoundingClientRect();
+/** Runs in a page. The controls and messages that a notice covers. */
+function coveredBy(selector) {
+  const notice = document.querySelector(selector).getBoundingClientRect();
   const isCovered = (control) => [...control.getClientRects()]
     .some(({ left, right, top, bottom }) => left < notice.right && right > notice.left && top < notice.bottom && bottom > notice.top);
-  return [...document.querySelectorAll('button:enabled, a[href]')].filter(isCovered).map((control) => control.ariaLabel ?? control.outerHTML);
+  const others = [...document.querySelectorAll('button:enabled, a[href], .notice')].filter((one) => !one.closest(selector));
+  return others.filter(isCovered).map((control) => control.ariaLabel ?? control.outerHTML);
 }
 
 async function putPensDown() {
@@ -116,6 +125,7 @@ async function goBackBefore(name, vandal, title) {
   await teacher.click('.history-restore');
   await teacher.sees('.history-notice', 'It is back to how it was');
   await teacher.sees('#title', title);
+  assert.deepEqual(await teacher.run(coveredBy, '.history-notice'), []);
 }
 
 function lessonOn(kind) {
@@ -131,7 +141,7 @@ function lessonOn(kind) {
   });
 
   step('a pupil types her code at the front door, and draws', async () => {
-    await joinByCode(name);
+    await joinByCode(name, name === 'encrypted' ? [PROJECTOR, PHONE] : []); // that code is the longest
     await hasShapes(pupil, ...PAGES);
     await pupil.sees('#title', 'Fractions');
     await takeName('Ben');
@@ -148,7 +158,7 @@ function lessonOn(kind) {
     await pupil.reload();
     await hasShapes(pupil, ...PAGES, 'ellipse');
     await pupil.sees('#pens-notice', 'You can only watch');
-    assert.deepEqual(await pupil.run(coveredByNotice), []);
+    assert.deepEqual(await pupil.run(coveredBy, '#pens-notice'), []);
     await pupil.click('canvas.interactive');
     await pupil.type('r');
     await pupil.drag([[150, 500], [160, 510], [170, 520]], FINGER);
@@ -185,9 +195,12 @@ function lessonOn(kind) {
   });
 
   step('she goes back to how it was in one step', async () => {
+    const viewOf = () => teacher.run(() => ['scrollX', 'scrollY', 'zoom'].map((part) => window.inkmesh.excalidraw.getAppState()[part]));
+    const view = await viewOf();
     await chooseInBoardMenu(teacher, 'History');
     await hasPeople(teacher, '.history-people button', 'Ben', TEACHER, `${TEACHER}*`);
     await goBackBefore(name, TEACHER, 'Fractions');
+    assert.deepEqual(await viewOf(), view, 'she sees the same part of the board');
     for (const person of [teacher, pupil]) await hasShapes(person, ...PAGES, 'ellipse', 'rectangle');
     await pupil.sees('#title', 'Fractions');
     await pupil.until('he has the images of all pages', () => {
@@ -236,7 +249,7 @@ describe(`a lesson in ${browser}`, () => {
       await pupil.sees('.tiptap', TASK);
       await putPensDown();
       await pictures('text-pens-down', teacher, pupil);
-      assert.deepEqual(await pupil.run(coveredByNotice), []);
+      assert.deepEqual(await pupil.run(coveredBy, '#pens-notice'), []);
       await teacher.click('#pens');
       await pupil.sees('.tiptap[contenteditable=true]');
     });
