@@ -1,20 +1,17 @@
 // Tells somebody who has not signed in under which name he appears, and lets him leave a shared computer with nothing of his on it.
-import { del, get } from 'idb-keyval';
-import { atMost } from '../common/at_most.js';
 import { element, icon } from '../common/dom.js';
-import { noteLeft } from '../common/left.js';
-import { forgetName, ownLook } from '../common/look.js';
+import { watchForgotten } from '../common/left.js';
+import { ownLook } from '../common/look.js';
 import { recall } from '../common/memory.js';
 import { readClaims } from '../common/token.js';
-import { confirmAction } from './dialog.js';
-import { allEntries } from './entries.js';
-import { drawingOf } from './links.js';
-import { removeAllOf } from './local_copies.js';
-import { warningsAbout } from './warnings.js';
+import { endGuest, readBelongings, removeBelongings } from './belongings.js';
+import { closeDialogs, confirmAction } from './dialog.js';
 
-/** As in board/library.js. */
-const LIBRARY = 'excalidraw library';
-const READ_MS = 3_000; // some browsers never answer
+/** The way here may have put a token into this page's address. */
+function startAfresh() {
+  history.replaceState(null, '', `./boards${location.search}`);
+  location.reload();
+}
 
 export class Guest {
   #place;
@@ -25,9 +22,9 @@ export class Guest {
   /**
    * @param {HTMLElement} place
    * @param {import('../common/texts.js').Texts} texts
-   * @param {(text: string) => void} say
+   * @param {{say: (text: string) => void, refresh: () => Promise<void>}} page
    */
-  constructor(place, texts, say) {
+  constructor(place, texts, { say, refresh }) {
     this.#place = place;
     this.#texts = texts;
     this.#say = say;
@@ -37,6 +34,11 @@ export class Guest {
       element('p', {}, before, this.#name, after, ' ', texts.notYou),
       element('button', { type: 'button', className: 'control outlined', onclick }, icon('leave'), texts.leave),
     );
+    watchForgotten(() => {
+      closeDialogs();
+      if (location.hash) startAfresh();
+      else void refresh();
+    });
   }
 
   /** @param {boolean} isGuest @param {boolean} hasCards @param {string} [token] The page's. It may have a name. */
@@ -47,17 +49,13 @@ export class Guest {
 
   async #leave() {
     const texts = this.#texts;
-    const library = await atMost(READ_MS, get(LIBRARY));
-    const warnings = [...(await warningsAbout('', texts)), ...(library?.length > 0 ? [texts.leaveLibrary] : [])];
+    const belongings = await readBelongings(texts);
+    const { warnings } = belongings;
     const question = { action: texts.leave, text: texts.leaveAllQuestion, warnings };
     if (!(await confirmAction(texts, { ...question, tone: warnings.length > 0 ? 'danger' : 'primary' }))) return;
     this.#say('');
-    forgetName();
-    // Other tabs close these drawings, and the Back button does not open them again.
-    for (const entry of await allEntries('')) noteLeft(drawingOf(entry), true);
-    await Promise.all([removeAllOf(''), del(LIBRARY)]);
-    // The way here may have put a token into this page's address.
-    history.replaceState(null, '', `./boards${location.search}`);
-    location.reload();
+    endGuest(belongings);
+    await removeBelongings();
+    startAfresh();
   }
 }

@@ -63,7 +63,7 @@ function say(text) {
 const page = { say, refresh, menuItems: () => listTools.items };
 const account = new Account(texts, page);
 const door = new Door($('door'), $('tools'), texts);
-const guest = new Guest($('guest'), texts, say);
+const guest = new Guest($('guest'), texts, page);
 const menu = new CardMenu(texts, rights, page);
 const own = new OwnList($('own'), texts, menu);
 $('guests').append(element('h2', {}, texts.guestBoards));

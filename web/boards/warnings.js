@@ -7,22 +7,30 @@ import { findUnsaved } from './local_copies.js';
 const READ_MS = 10_000; // a frozen tab can lock the databases
 const NAMED_MAX = 3; // boards in a warning
 
+/** @typedef {import('./entries.js').Entry} Entry */
+/** @typedef {import('../common/texts.js').Texts} Texts */
+
+/** The first titles of some entries. @param {Entry[]} entries @param {Texts} texts */
+export function titlesOf(entries, texts) {
+  const titles = entries.slice(0, NAMED_MAX).map((entry) => `\u2068${headingOf(entry, texts)}\u2069`);
+  return `${titles.join(', ')}${entries.length > NAMED_MAX ? ', …' : ''}`;
+}
+
+/** @param {Entry[]} entries @param {(entry: Entry) => boolean} isUnsaved @param {Texts} texts */
+export function warningsFor(entries, isUnsaved, texts) {
+  /** @param {string} warning @param {Entry[]} affected */
+  const naming = (warning, affected) => (affected.length > 0 ? [`${warning} (${titlesOf(affected, texts)})`] : []);
+  const withKeys = entries.filter(({ key }) => key);
+  return [...naming(texts.forgetUnsaved, entries.filter(isUnsaved)), ...naming(texts.signOutKeys, withKeys)];
+}
+
 /**
  * @param {string} user
- * @param {import('../common/texts.js').Texts} texts
+ * @param {Texts} texts
  * @returns {Promise<string[]>} Every warning if the entries cannot be read. Never rejects.
  */
 export function warningsAbout(user, texts) {
-  /** @param {string} warning @param {import('./entries.js').Entry[]} affected */
-  const naming = (warning, affected) => {
-    const titles = affected.slice(0, NAMED_MAX).map((entry) => `\u2068${headingOf(entry, texts)}\u2069`);
-    return titles.length > 0 ? [`${warning} (${titles.join(', ')}${affected.length > NAMED_MAX ? ', …' : ''})`] : [];
-  };
-  const read = async () => {
-    const [entries, isUnsaved] = await Promise.all([allEntries(user), findUnsaved()]);
-    const withKeys = entries.filter(({ key }) => key);
-    return [...naming(texts.forgetUnsaved, entries.filter(isUnsaved)), ...naming(texts.signOutKeys, withKeys)];
-  };
+  const read = async () => warningsFor(...(await Promise.all([allEntries(user), findUnsaved()])), texts);
   const all = [texts.forgetUnsaved, texts.signOutKeys];
   return atMost(READ_MS, read(), all).catch(() => all);
 }

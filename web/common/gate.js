@@ -51,18 +51,26 @@ export class Gate {
   /** @param {Refusal} refusal */
   #contentOf({ why, reason, signIn, unsaved }) {
     const texts = this.#texts;
+    const needsLink = why !== 'shutDeleted' && why !== 'shutSignedOut';
+    const hasCodes = needsLink && signIn !== 'off'; // the start page has the field
     const advice = [
-      why !== 'shutDeleted' && why !== 'shutSignedOut' && texts.askForLink,
+      needsLink && texts.askForLink,
+      hasCodes && texts.doorLink,
       { off: '', proxy: texts.signInIfYours, invitation: texts.inviteIfYours }[signIn],
     ].filter(Boolean);
     const home = element('a', { className: 'control outlined', href: this.#home }, texts.boards);
-    const enter = element('button', { className: 'control primary', onclick: openSignIn }, texts.signIn);
+    const join = element('a', { className: 'control primary', href: this.#home }, texts.doorJoin);
+    const enter = element(
+      'button',
+      { className: `control ${hasCodes ? 'outlined' : 'primary'}`, onclick: openSignIn },
+      texts.signIn,
+    );
     return [
       icon(why === 'shutDeleted' ? 'close' : 'encrypted'),
       element('h2', {}, texts[why]),
       ...advice.map((sentence) => element('p', {}, sentence)),
       unsaved ? this.#aboutUnsaved(unsaved) : '',
-      element('div', { className: 'buttons' }, signIn === 'proxy' ? enter : '', home),
+      element('div', { className: 'buttons' }, hasCodes ? join : '', signIn === 'proxy' ? enter : '', home),
       reason && why === 'shutBadLink' ? element('small', { lang: 'en', dir: 'ltr' }, reason) : '',
     ];
   }

@@ -1,19 +1,14 @@
-// "Leave", for guests at a shared computer: the browser forgets the drawing and the guest's name, and shows the front door.
-import { del, get } from 'idb-keyval';
+// "Leave", for guests at a shared computer: the browser forgets the guest's name and all his drawings, and shows the front door.
+import { endGuest, readBelongings, removeBelongings } from '../boards/belongings.js';
 import { confirmAction } from '../boards/dialog.js';
-import { allEntries, idOf, placesOfDrawing } from '../boards/entries.js';
 import { forgetDrawing } from '../boards/forget.js';
-import { findUnsaved } from '../boards/local_copies.js';
+import { titlesOf } from '../boards/warnings.js';
 import { atMost } from './at_most.js';
 import { element, icon } from './dom.js';
-import { noteLeft, wasLeft } from './left.js';
-import { forgetName } from './look.js';
+import { noteOpened, wasGivenUp, wasLeft } from './left.js';
 import { currentPerson, watchPerson } from './session.js';
 import { stopKeepingViews } from './views.js';
 
-/** As in board/library.js. */
-const LIBRARY = 'excalidraw library';
-const READ_MS = 3_000; // some browsers never answer
 const FORGET_MS = 10_000;
 
 /**
@@ -56,11 +51,11 @@ export class Leave {
       location.replace(page.door);
       throw new Error('This drawing was left. Open its link again.');
     }
-    noteLeft(drawing, false);
+    noteOpened(drawing, !owner && !currentPerson());
 
     this.button = element(
       'button',
-      { id: 'leave', type: 'button', className: 'control labelled', onclick: () => this.#leave(true) },
+      { id: 'leave', type: 'button', className: 'control labelled', onclick: () => this.#leave() },
       icon('leave'),
       element('span', {}, texts.leave),
     );
@@ -69,62 +64,55 @@ export class Leave {
     watchPerson(showButton);
     showButton();
     if (owner) return;
-    for (const type of ['storage', 'pageshow'])
-      addEventListener(type, () => wasLeft(drawing) && void this.#leave(false));
+    for (const type of ['storage', 'pageshow']) addEventListener(type, () => wasLeft(drawing) && void this.#follow());
   }
 
-  /** @param {boolean} isHere False if the guest has left in another tab. Then this one asks only about its unsaved changes. */
-  async #leave(isHere) {
+  async #leave() {
+    if (this.#isLeaving) return;
+    this.#isLeaving = true;
+    const belongings = await readBelongings(this.#texts);
+    this.#isLeaving = await this.#ask(belongings);
+    if (!this.#isLeaving) return;
+    noteOpened(this.#page.credential.drawing, true); // he may have been signed in when he opened it
+    endGuest(belongings);
+    await this.#forget(removeBelongings);
+  }
+
+  /** The guest has left in another tab. This one asks only about unsaved changes of which that one did not know. */
+  async #follow() {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
     const { credential, hasUnsaved } = this.#page;
-    const stored = isHere ? await atMost(READ_MS, this.#readStored(), {}) : {};
-    const isUnsaved = hasUnsaved() || stored.isUnsaved;
-    const isSure = (!isHere && !isUnsaved) || (await this.#ask({ ...stored, isUnsaved }));
-    noteLeft(credential.drawing, isSure);
-    if (isSure) await this.#forget(stored.hasLibrary);
-    else this.#isLeaving = false;
+    if (hasUnsaved() && !wasGivenUp(credential.drawing))
+      this.#isLeaving = await this.#ask({ entries: [], warnings: [] });
+    if (this.#isLeaving) await this.#forget();
+    else noteOpened(credential.drawing, true);
   }
 
-  /** @returns {Promise<{isUnsaved?: boolean, hasLibrary?: boolean}>} The library counts as his if this browser lists no other drawing. */
-  async #readStored() {
-    try {
-      const ids = placesOfDrawing(this.#page.place).map(idOf);
-      const [entries, isUnsaved, library] = await Promise.all([allEntries(''), findUnsaved(), get(LIBRARY)]);
-      const here = entries.filter((entry) => ids.includes(idOf(entry)));
-      return { isUnsaved: here.some(isUnsaved), hasLibrary: library?.length > 0 && here.length === entries.length };
-    } catch (error) {
-      console.warn("inkmesh: this browser's storage cannot be read:", error);
-      return {};
-    }
-  }
-
-  /** @param {{isUnsaved?: boolean, hasLibrary?: boolean}} facts */
-  #ask({ isUnsaved, hasLibrary }) {
+  /** @param {Omit<import('../boards/belongings.js').Belongings, 'unsaved'>} belongings */
+  #ask({ entries, warnings: stored }) {
     const texts = this.#texts;
-    const warnings = [
-      isUnsaved && texts.forgetUnsaved,
-      this.#page.place.key && texts.forgetKey,
-      hasLibrary && texts.leaveLibrary,
-    ].filter(Boolean);
+    const isUnsaved = this.#page.hasUnsaved();
+    const isNews = isUnsaved && !stored.some((warning) => warning.startsWith(texts.forgetUnsaved));
+    const warnings = isNews ? [texts.forgetUnsaved, ...stored] : stored;
+    const text = entries.length > 0 ? `${texts.leaveAllQuestion} (${titlesOf(entries, texts)})` : texts.leaveQuestion;
     const onclick = isUnsaved ? this.#page.download() : undefined;
     const save = { type: /** @type {const} */ ('button'), className: 'control outlined', onclick };
     return confirmAction(
       texts,
-      { action: texts.leave, text: texts.leaveQuestion, warnings, tone: isUnsaved ? 'danger' : 'primary' },
+      { action: texts.leave, text, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' },
       onclick && element('p', {}, element('button', save, icon('save'), texts.download)),
     );
   }
 
-  /** @param {boolean} [withLibrary] */
-  async #forget(withLibrary) {
+  /** @param {() => Promise<void>} [removeOthers] */
+  async #forget(removeOthers) {
     const { place, door, close } = this.#page;
     silencePage();
-    forgetName();
     let isStoring = true;
     const remove = async () => {
       isStoring = await close();
-      await Promise.all([forgetDrawing(place), withLibrary && del(LIBRARY)]);
+      await Promise.all([forgetDrawing(place), removeOthers?.()]);
       return true;
     };
     const warn = (/** @type {Error} */ error) => console.warn('inkmesh: the drawing is not forgotten:', error);

@@ -37,7 +37,7 @@ export function ownLook(claims) {
 export function renameSelf(wanted, claims) {
   const own = cleanName(wanted) || `${oneOf(FIRST)} ${oneOf(SECOND)}`;
   remember('look', { name: own });
-  const name = typeof claims.name === 'string' && claims.name ? claims.name : own;
+  const name = typeof claims.name === 'string' && cleanName(claims.name) ? claims.name : own;
   return { name: cleanName(name), color: colorOf({ name, color: claims.color, user: claims.sub }) };
 }
 
@@ -64,10 +64,14 @@ export function initials(name) {
   return letters.map((word) => firstOf(word).toLocaleUpperCase()).join('');
 }
 
-/** A name as nodes accept it: up to 100 bytes, without control characters and halves of characters. */
+/** Whether a name has more than spaces, fillers, lone accents and the blank Braille pattern. @param {string} name */
+export const isVisible = (name) => /[^\p{White_Space}\p{DI}\p{Cc}\p{Cf}\p{M}\u2800]/u.test(name);
+
+/** A name as nodes accept it: up to 100 bytes, without control characters and halves of characters. Empty if nothing of it is visible. */
 export function cleanName(name) {
-  return name
+  const clean = name
     .slice(0, 33)
     .replace(/[\p{Cc}\p{Cs}]/gu, '')
     .trim();
+  return isVisible(clean) ? clean : '';
 }

@@ -1,6 +1,6 @@
 // The part of the header that shows who is present, and lets a person choose a name.
 import { element } from './dom.js';
-import { colorOf, initials, isLight, isMadeUp } from './look.js';
+import { colorOf, initials, isLight, isMadeUp, isVisible } from './look.js';
 import { count } from './mark.js';
 import { Popup } from './popup.js';
 import { signedInMark } from './signed_in_mark.js';
@@ -63,11 +63,17 @@ export class PeoplePanel {
 
   /**
    * @param {Person[]} present
-   * @param {number} [total] With those who are not listed.
+   * @param {number} [connected] With those who are not listed.
    */
-  show(present, total = present.length) {
+  show(present, connected = present.length) {
     const rankOf = (/** @type {Person} */ { user, isSelf }) => (user ? 2 : 0) + Number(isSelf);
-    const people = [...present].sort((a, b) => rankOf(b) - rankOf(a));
+    // Somebody who has signed in is one person on all her devices. Guests of the same name may be several.
+    const people = [...present]
+      .sort((a, b) => rankOf(b) - rankOf(a))
+      .filter(
+        ({ user, name }, i, all) => !user || all.findIndex((one) => one.user === user && one.name === name) === i,
+      );
+    const total = connected - (present.length - people.length);
     const rest = (/** @type {number} */ shown) => (total > shown ? [avatarWith(`+${total - shown}`)] : []);
     const few = people.slice(0, total > AVATARS_MAX ? AVATARS_MAX - 1 : AVATARS_MAX);
     this.button.replaceChildren(...few.map((person) => this.#avatarOf(person)), ...rest(few.length));
@@ -88,7 +94,7 @@ export class PeoplePanel {
 
   /** @param {Person} person */
   #nameOf({ name }) {
-    return typeof name === 'string' && name.trim() ? name.slice(0, 100) : this.#texts.someone;
+    return typeof name === 'string' && isVisible(name.slice(0, 100)) ? name.slice(0, 100) : this.#texts.someone;
   }
 
   /** @param {Person} person */

@@ -8,7 +8,7 @@ import { repairFile } from '../excalidraw/repair.js';
 import { restore } from '../excalidraw/restore.js';
 import { addStep, componentOf } from '../excalidraw/undo.js';
 import { versionsOf } from '../excalidraw/versions.js';
-import { bringBack, compareWithToday, renameGone } from './bring_back.js';
+import { bringBack, compareWithToday, lockedIfPage, renameGone } from './bring_back.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { personLabel } from './person_label.js';
@@ -216,7 +216,7 @@ class BoardHistory extends HistoryPage {
     const { client, channel, texts } = this.options;
     const { selected } = this.#marks;
     const now = new Map(sceneOf(this.timeline.at(Infinity)).elements.map((one) => [one.id, one]));
-    const then = this.#known.filter(({ id }) => selected.size === 0 || selected.has(id));
+    const then = this.#known.filter(({ id }) => selected.size === 0 || selected.has(id)).map(lockedIfPage);
     const { missing, changed } = compareWithToday(then, now, api.getSceneElementsIncludingDeleted());
     if (missing.length + changed.length === 0) {
       this.panel.hint = texts.nothingMissing;
@@ -238,7 +238,8 @@ class BoardHistory extends HistoryPage {
     const { elements, ids } = bringBack(api.getSceneElementsIncludingDeleted(), shapes, answer === 'replace');
     const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
     this.close();
-    const selectedElementIds = Object.fromEntries(ids.map((id) => [id, true]));
+    // The editor would drag locked shapes along with the rest of a selection.
+    const selectedElementIds = Object.fromEntries(shapes.filter(({ locked }) => !locked).map(({ id }) => [id, true]));
     const appState = { scrollX, scrollY, zoom, selectedElementIds };
     api.updateScene({ elements, appState, captureUpdate: CaptureUpdateAction.IMMEDIATELY });
     api.setToast({ message: texts.broughtBack.replace('{n}', String(ids.length)), duration: TOAST_MS });

@@ -1,4 +1,5 @@
 // How shapes of an earlier time come back onto today's board.
+import { isPage } from '../board/pdf/pages.js';
 import { randomClient } from '../client/identity.js';
 import { changesOf, renameIds, stampsAfter } from '../excalidraw/elements.js';
 
@@ -7,6 +8,9 @@ import { changesOf, renameIds, stampsAfter } from '../excalidraw/elements.js';
 const BESIDE = 40; // between today's version of a shape and the old one
 /** Properties that the editor changes by itself. */
 const INVISIBLE = new Set(['index', 'boundElements', 'seed', 'status', 'lastCommittedPoint', 'isDeleted']);
+
+/** A worksheet's page comes back locked, because whoever deleted or moved it has unlocked it first. @param {Element} element */
+export const lockedIfPage = (element) => (isPage(element) && !element.locked ? { ...element, locked: true } : element);
 
 /**
  * Compares the shapes of an earlier time with today's.

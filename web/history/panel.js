@@ -2,11 +2,12 @@ import { Emitter } from '../client/emitter.js';
 import { element, icon as iconOf, iconButton } from '../common/dom.js';
 import { count } from '../common/mark.js';
 import { personInWords, personLabel } from './person_label.js';
-import { arrivalOf } from './steps.js';
+import { boutsOf } from './steps.js';
 import { TimeLine } from './time_line.js';
 
 const PLAY_MS = 30_000; // all steps at normal speed; fewer steps take less
 const STEP_MS = 600;
+const NAMED_MAX = 4; // people whose changes going back would erase
 const SPEEDS = [0.5, 1, 2, 4];
 
 /** @typedef {import('../common/texts.js').Texts} Texts */
@@ -80,18 +81,20 @@ export class Panel extends Emitter {
       when: element('strong'),
       what: element('span', { className: 'history-what' }),
       note: element('p', { className: 'history-note', role: 'status', hidden: true }),
+      erased: element('p', { className: 'history-erased', hidden: true }),
+      tools: element('span', { className: 'history-tools' }),
       people: element('ul', { className: 'history-people' }),
       question: element('div', { className: 'history-question', hidden: true }),
       progress: element('progress', { max: 1 }),
     };
-    const { back, restore, remove, when, what, note, people, question, progress } = this.#parts;
+    const { back, restore, remove, when, what, note, erased, tools, people, question, progress } = this.#parts;
     this.#line = new TimeLine(colorOf, this.#format);
     const ofParts = hasParts ? [select, ...(mayRemove ? [remove] : []), back] : [];
     const changes = readOnly ? [] : [...ofParts, restore];
     const heading = element('h2', {}, texts.history, ' ', this.#title);
     /** The bar above the drawing. */
     this.heading = element('div', { className: 'history-heading' }, iconOf('history'), heading);
-    if (makeRoom) this.heading.append(element('button', { className: 'control', onclick: makeRoom }, texts.makeRoom));
+    if (makeRoom) this.offer(texts.makeRoom, makeRoom);
     this.heading.append(iconButton('close', texts.close, { onclick: () => this.emit('close') }));
     this.element = element('section', { className: 'history-panel' });
     this.element.append(
@@ -100,9 +103,10 @@ export class Panel extends Emitter {
       element(
         'div',
         { className: 'history-buttons' },
-        element('div', {}, play, speed, note),
+        element('div', {}, play, speed, tools, note),
         element('div', {}, ...changes),
       ),
+      readOnly ? '' : erased,
       question,
     );
     remove.hidden = true;
@@ -114,6 +118,16 @@ export class Panel extends Emitter {
       this.#choose(slider.valueAsNumber);
     });
     this.#showStep();
+  }
+
+  /**
+   * Adds a button for the history as a whole. In the heading, a second click on the button that opens the history could hit it.
+   *
+   * @param {string} text
+   * @param {() => unknown} onclick
+   */
+  offer(text, onclick) {
+    this.#parts.tools.append(element('button', { type: 'button', onclick }, text));
   }
 
   /** The number of the chosen step. */
@@ -182,6 +196,7 @@ export class Panel extends Emitter {
     back.textContent = shapes > 0 ? `${this.#texts.bringBack} (${shapes})` : this.#texts.bringBack;
     back.setAttribute('aria-label', back.textContent);
     if (shapes > 0) this.hint = '';
+    this.#showErased();
   }
 
   setSelecting(isSelecting) {
@@ -268,6 +283,7 @@ export class Panel extends Emitter {
     // Today, only what the last step has deleted can come back.
     back.classList.toggle('offered', this.chosen < this.#steps.length - 1 || step?.counts.removed > 0);
     restore.disabled = this.chosen >= this.#steps.length - 1;
+    this.#showErased();
     slider.disabled = this.#steps.length < 2;
     this.#line.mark(this.chosen);
     when.textContent = step ? this.#format.time(step.ts) : '';
@@ -282,25 +298,45 @@ export class Panel extends Emitter {
     );
   }
 
-  /** A person's name. Pressed, it shows only this person's changes on the time line, and goes to the time before them. */
+  /** Says whose changes "Back to how it was" would erase. */
+  #showErased() {
+    const { erased, restore } = this.#parts;
+    const people = [...new Set(this.#steps.slice(this.chosen + 1).map(({ person }) => person))];
+    const names = people.slice(0, NAMED_MAX).flatMap((person) => [', ', personLabel(person, this.#texts)]);
+    const [before, after] = this.#texts.backErases.split('{n}');
+    erased.replaceChildren(
+      before,
+      ...names.slice(1),
+      people.length > NAMED_MAX ? ` +${people.length - NAMED_MAX}` : '',
+      after,
+    );
+    erased.classList.toggle('of-several', people.length > 1);
+    erased.hidden = restore.hidden || people.length === 0;
+  }
+
+  /**
+   * A person's name. Pressed, it shows only his changes on the time line, and goes to the time before his last bout. Each further click
+   * goes back one bout, and the last one releases it.
+   */
   #chipOf(person) {
     const chip = element('button', { type: 'button' }, element('i'), personLabel(person, this.#texts));
     chip.style.setProperty('--person', this.#line.colorOf(person));
     chip.setAttribute('aria-pressed', String(this.#line.only === person.key));
     chip.addEventListener('click', () => {
-      const isPressed = chip.getAttribute('aria-pressed') === 'true';
+      const wasPressed = this.#line.only === person.key;
+      const isLeft = (/** @type {number} */ start) => start > 0 && (!wasPressed || start <= this.chosen);
+      const start = boutsOf(this.#steps, person.key).findLast(isLeft);
+      const isPressed = !wasPressed || start !== undefined;
       for (const other of this.#parts.people.querySelectorAll('button')) other.setAttribute('aria-pressed', 'false');
-      chip.setAttribute('aria-pressed', String(!isPressed));
-      this.#line.only = isPressed ? undefined : person.key;
-      if (!isPressed) this.#goBefore(person);
+      chip.setAttribute('aria-pressed', String(isPressed));
+      this.#line.only = isPressed ? person.key : undefined;
+      if (start !== undefined) this.#goBefore(person, start);
     });
     return element('li', {}, chip);
   }
 
-  /** @param {import('./steps.js').Person} person */
-  #goBefore(person) {
-    const first = arrivalOf(this.#steps, person.key);
-    if (first < 1) return;
+  /** @param {import('./steps.js').Person} person @param {number} first The position of a step of his. */
+  #goBefore(person, first) {
     this.pause();
     this.#choose(first - 1);
     const [before, after] = this.#texts.beforePerson.split('{n}');

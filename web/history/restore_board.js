@@ -5,6 +5,7 @@ import { isTitle } from '../common/title.js';
 import { changesOf, isSameVersion, join, readStrokes, renameIds } from '../excalidraw/elements.js';
 import { repairColor } from '../excalidraw/properties.js';
 import { repair } from '../excalidraw/repair.js';
+import { lockedIfPage } from './bring_back.js';
 import { PLAIN, imagesAt } from './scene.js';
 import { titleIn } from './title.js';
 
@@ -84,8 +85,9 @@ const presentOf = (elements) => new Map(elements.filter((one) => one && !one.isD
 /** @param {import('./timeline.js').Stroke[]} strokes @returns {State} */
 function stateOf(strokes) {
   const { elements, backgrounds } = readStrokes(/** @type {{data: any}[]} */ (strokes));
+  const joined = [...elements.values()].map((versions) => join(versions.map(({ data }) => data)));
   return {
-    elements: presentOf([...elements.values()].map((versions) => join(versions.map(({ data }) => data)))),
+    elements: presentOf(joined.map((one) => one && lockedIfPage(one))),
     background: repairColor(backgrounds.at(-1)?.data.b) ?? PLAIN,
     title: titleIn(strokes),
   };

@@ -1,7 +1,9 @@
 // The time line that people see: who has changed the drawing, step by step.
+import { isVisible } from '../common/look.js';
 
 const SAME_STEP_US = 1_000_000; // changes of one person that follow each other so quickly are one step
 const STEP_US_MAX = 10_000_000;
+const BOUT_PAUSE_US = 30_000_000;
 const NAME_LENGTH_MAX = 100;
 /** After such a pause, another sitting begins. */
 export const PAUSE_US = 20 * 60_000_000;
@@ -74,21 +76,32 @@ export function readSteps(changes, kindOf = kindOfChange, known = new Map()) {
 }
 
 /**
- * The first step of a person's last sitting.
+ * Where a person's bouts of changes begin. A bout ends with a pause of his, however much the others do meanwhile. It also ends where he
+ * turns to deleting after others have worked, because he may do that without a pause.
  *
  * @param {Step[]} steps
  * @param {string} key The person's.
- * @returns {number} Its position. -1 if there is none.
+ * @returns {number[]} The positions of their first steps, oldest first.
  */
-export function arrivalOf(steps, key) {
-  let first = -1;
+export function boutsOf(steps, key) {
+  const starts = [];
   let last = -Infinity;
-  for (const [i, { ts, person }] of steps.entries()) {
+  let turn = -1; // his first step since somebody else's. It may prepare the deletion, as unlocking does
+  let hasDeleted = false;
+  for (const [i, { ts, person, counts, changes }] of steps.entries()) {
     if (person.key !== key) continue;
-    if (ts - last >= PAUSE_US) first = i;
+    if (steps[i - 1]?.person.key !== key) turn = i;
+    if (changes[0].ts - last >= BOUT_PAUSE_US) {
+      starts.push(i);
+      hasDeleted = false;
+    }
+    if (!hasDeleted && counts.removed > counts.drawn + counts.changed) {
+      if (turn > starts.at(-1)) starts.push(turn);
+      hasDeleted = true;
+    }
     last = ts;
   }
-  return first;
+  return starts;
 }
 
 /** With the user, because a guest can give his client the name of anybody's. @param {{client: string, user?: string}} change */
@@ -120,5 +133,6 @@ export function peopleOf(changes, known) {
 /** The name in the data of a stroke. Anybody can write anything there. */
 function authorOf(stroke) {
   const name = stroke?.data?.by;
-  return typeof name === 'string' ? name.trim().slice(0, NAME_LENGTH_MAX) || undefined : undefined;
+  const short = typeof name === 'string' ? name.trim().slice(0, NAME_LENGTH_MAX) : '';
+  return isVisible(short) ? short : undefined;
 }

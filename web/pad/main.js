@@ -54,6 +54,16 @@ async function openDrawing(channel, options, author) {
   return { drawing, gone, prepare, restore };
 }
 
+/** The browser would show a dropped file in place of the pad. @param {() => void} explain */
+function refuseFiles(explain) {
+  const refuse = (/** @type {DragEvent} */ event) => {
+    if (!event.dataTransfer?.types.includes('Files')) return;
+    event.preventDefault();
+    if (event.type === 'drop') explain();
+  };
+  for (const type of ['dragover', 'drop']) addEventListener(type, refuse);
+}
+
 async function start() {
   const { board, channel, stay } = readAddress(location.search);
   const credential = new Credential('pad', board);
@@ -129,6 +139,7 @@ async function start() {
   };
   frame.header.actions.append(iconButton('history', texts.history, { onclick: showHistory }));
   installPaperMenu({ drawing, frame, texts, say: (text) => status.say(text) });
+  refuseFiles(() => status.say(texts.padNoFiles));
   installHook({ drawing, picture, live, view });
 }
 

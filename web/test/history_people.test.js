@@ -1,10 +1,11 @@
 // Who is who in the history and in "Make room", and in which colour.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { cleanName } from '../common/look.js';
 import { colorOf } from '../excalidraw/person_color.js';
 import { personInWords } from '../history/person_label.js';
 import { planRoom } from '../history/room.js';
-import { PAUSE_US, arrivalOf, readSteps } from '../history/steps.js';
+import { boutsOf, readSteps } from '../history/steps.js';
 import { Timeline } from '../history/timeline.js';
 
 const LEE = { client: 'hers', user: 'lee' };
@@ -42,16 +43,31 @@ test('a guest gets no colour of a user, not by any name and not by asking for it
   assert.equal(colorOf({ name: 'Ann', user: 'ann', color: '#00aa55' }), '#00aa55');
 });
 
-test("a person's name leads to the start of his last sitting", () => {
-  const { changes } = timelineOf([
-    [GUEST, {}, 0],
-    [LEE, {}, PAUSE_US],
-    [GUEST, {}, PAUSE_US + 1],
-    [LEE, {}, PAUSE_US + 2],
-    [GUEST, {}, PAUSE_US + 3],
-  ]);
-  const { steps } = readSteps(changes);
-  assert.deepEqual([arrivalOf(steps, steps[0].person.key), arrivalOf(steps, steps[1].person.key)], [2, 1]);
+test('a bout ends with a pause, or where somebody turns to deleting, and not because others write', () => {
+  /** Each word is a step: who, what he does, and at which second. */
+  const boutsIn = (words) => {
+    const changes = words.split(' ').map((word) => {
+      const [, client, action, second] = /(.)([+-])(\d+)/.exec(word);
+      const drawn = action === '+' ? { data: {} } : undefined;
+      return { client, user: client, ts: second * 1e6, drawn, removed: drawn ? [] : [{}] };
+    });
+    return boutsOf(readSteps(changes).steps, 'user v');
+  };
+  assert.deepEqual(boutsIn('t+0 v+2 t+4 m+6 v-8 v-10'), [1, 4]);
+  assert.deepEqual(boutsIn('t+0 v+2 t+4 m+6 v+8 v-10'), [1, 4]); // he unlocks first
+  assert.deepEqual(boutsIn('t+0 v+2 m+30 v+60 m+62 v+64'), [1, 3]);
+  assert.deepEqual(boutsIn('t+0 v+2 v-4 m+6 v-8 m+10 v+12 m+14 v-16'), [1]);
+  const scribbles = Array.from({ length: 12 }, (_, i) => `m+${10 * i} v+${10 * i + 5}`);
+  assert.deepEqual(boutsIn(scribbles.join(' ')), [1]);
+  assert.deepEqual(boutsIn('t+0'), []);
+});
+
+test('a name that shows nothing is no name', () => {
+  for (const by of ['\u3164\u200b', '\u2800 \u2800', '\ufe0f\u034f', '\u202e\uffa0\u115f', '\u{e0041}']) {
+    assert.equal(cleanName(by), '');
+    assert.equal(readSteps(timelineOf([[GUEST, { by }]]).changes).people[0].name, undefined);
+  }
+  for (const name of ['👩‍🏫', 'می‌نا', '李', '.']) assert.equal(cleanName(name), name);
 });
 
 test('"Make room" tells a user from a guest of her name, and keeps the pens as they are', () => {
