@@ -228,6 +228,73 @@ for (const [kind, path] of [['board', '?board='], ['text', 'text?room=']]) {
   });
 }
 
+it('Leave in one drawing ends all of the guest: in a start page, in other tabs and behind Back, and warns of unsaved work there', async () => {
+  const [behind, unlisted, beside, text] = await Promise.all([...['behind', 'unlisted', 'beside'].map((name) => drawingOf('pad?board=', name)), drawingOf('text?room=', 'last')]);
+  const guest = await BoardWindow.lean(browser);
+  const { page } = guest;
+  const door = `${node.http}/boards`;
+  await page.goto(`${node.http}/healthz`);
+  await page.evaluate(() => localStorage.setItem('inkmesh.look', '{"name":"Timothy"}'));
+  for (const { link } of [unlisted, behind, text]) await open(guest, link);
+  const other = await guest.context.newPage();
+  let isCut = false;
+  await other.routeWebSocket(/./, (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((message) => isCut || server.send(message));
+  });
+  await other.goto(beside.link);
+  await saved(other);
+  isCut = true;
+  await other.route(/\/strokes\b/, (route) => route.abort());
+  await drawLine({ page: other });
+  await until('the line is kept', async () => (await allStored(guest)).includes('"pen"'));
+  const start = await guest.context.newPage();
+  await start.goto(door);
+  await start.evaluate((key) => new Promise((resolve) => {
+    indexedDB.open('inkmesh-boards').onsuccess = ({ target }) => (target.result.transaction('entries', 'readwrite').objectStore('entries').delete(key).onsuccess = () => resolve());
+  }), `pad ${unlisted.name}`);
+  await start.getByText('Others see you as Timothy').waitFor();
+
+  await button(page, 'Leave').click();
+  await page.getByRole('dialog').getByText(/not saved yet and will be lost.*\(/).waitFor();
+  await button(page.getByRole('dialog'), 'Leave').click();
+  await Promise.all([page, other].map((tab) => tab.waitForURL(door)));
+  await start.getByText('Timothy').waitFor({ state: 'hidden' });
+  await start.waitForFunction(() => !document.querySelector('.card'));
+  for (let i = 0; i < 2; ++i) {
+    await page.evaluate(() => {
+      globalThis.isBeforeBack = true;
+      history.back();
+    });
+    await page.waitForFunction((href) => !globalThis.isBeforeBack && location.href === href, door);
+  }
+  assert.doesNotMatch(await allStored(guest), new RegExp(`${ann.prefix}|Timothy|"pen"`));
+  await guest.context.close();
+});
+
+it('a pad lists its owner once, explains a dropped file, and after a reset leads to the field for a code', async () => {
+  const pad = await drawingOf('pad?board=', 'reset');
+  const { page } = pupil;
+  const second = BoardWindow.of(await teacher.context.newPage());
+  await Promise.all([open(teacher, pad.address), open(second, pad.address)]);
+  await open(pupil, pad.link);
+  await button(page, 'People here: 2').waitFor();
+  assert.equal(await page.locator('#avatars .signed-in').count(), 1);
+  await second.page.close();
+
+  const isRefused = await page.evaluate(() => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File(['%PDF-'], 'worksheet.pdf'));
+    return ['dragover', 'drop'].every((type) => !document.getElementById('stage').dispatchEvent(new DragEvent(type, { dataTransfer, bubbles: true, cancelable: true })));
+  });
+  assert.ok(isRefused);
+  await page.getByText('A pad cannot show files').waitFor();
+
+  await makeLink(node, ann.token, { ...pad.asked, reset: true });
+  await page.getByRole('link', { name: 'Join a board' }).click();
+  await page.locator('#door input:focus').waitFor();
+});
+
 it('the code of a link works while the projector shows it, and nothing of the header is printed', async () => {
   const { page } = teacher;
   await open(teacher, (await drawingOf('pad?board=', 'code')).address);

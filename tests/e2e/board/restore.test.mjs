@@ -195,3 +195,47 @@ it('pad: lines and title go back, the pens stay down, and one undo reverses that
   await pupil.page.reload();
   await pupil.page.locator('#pens-notice', { hasText: 'Pens down' }).waitFor();
 });
+
+it('a name leads back bout by bout, the page says whose changes would go, and a page of a worksheet comes back locked', async () => {
+  await open(`?board=${lee.prefix}worksheet`);
+  await Promise.all([teacher.live(), pupil.live()]);
+  const { page } = teacher;
+  await drop(teacher, 'page.png', png(40, 30));
+  await inserted(teacher);
+  const [{ id }] = await allHold([teacher, pupil], 1);
+  const sheetOf = (window) => window.page.evaluate((wanted) => globalThis.inkmesh.excalidraw.getSceneElements().find((one) => one.id === wanted), id);
+  await teacher.change(id, { locked: true, customData: { pdfPage: 1 } });
+  await until('he has the page', async () => (await sheetOf(pupil)).locked);
+  await pupil.add(shape('answer'));
+  await allHold([teacher, pupil], 2);
+  await teacher.add(shape('praise', { x: 500 }));
+  await allHold([teacher, pupil], 3);
+
+  for (const action of ['Back to how it was', 'Bring this back']) {
+    await pupil.change(id, { locked: false });
+    await until('it is unlocked', async () => !(await sheetOf(teacher)).locked);
+    await pupil.change(id, { isDeleted: true });
+    await allHold([teacher, pupil], 2);
+    const dialog = await beforeVandal();
+    const slider = dialog.getByRole('slider');
+    if (action === 'Back to how it was') {
+      const erased = dialog.getByText('Going back erases');
+      assert.equal(await erased.locator('.person-label').count(), 1);
+      await press(dialog, NAME);
+      await erased.getByRole('img', { name: 'Signed in' }).waitFor();
+    }
+    await slider.press('End');
+    await slider.press('ArrowLeft'); // his unlocking
+    await press(dialog, action);
+    await allHold([teacher, pupil], 3);
+    assert.equal((await sheetOf(pupil)).locked, true, action);
+  }
+});
+
+it('a second click on the clock hits no button that removes something', async () => {
+  await open(`pad?board=${lee.prefix}clock`);
+  await press(teacher.page, 'History');
+  const dialog = teacher.page.getByRole('dialog', { name: 'History' });
+  await dialog.getByRole('button', { name: 'Make room' }).waitFor();
+  assert.equal(await dialog.locator('.history-heading button').count(), 1);
+});
