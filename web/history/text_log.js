@@ -10,6 +10,8 @@ const LIVE_MAX = 500;
 /** How long text that was deleted may stay in live strokes while a writer's page is open. */
 const COMPACT_MS = 3_600_000;
 const WAITING_MAX = 200;
+/** More room for versions that have the only copy of somebody's words. */
+const RESERVE = 50;
 
 /** @typedef {import('./text_versions.js').Base} Base */
 
@@ -75,10 +77,11 @@ export class VersionLog {
   /**
    * @param {string} content
    * @param {{edits?: import('./text_versions.js').Edits, by?: string}} about
-   * @param {boolean} [compacts] Write a keyframe even if none is due.
+   * @param {{compacts?: boolean, isUrgent?: boolean}} [options] `compacts`: write a keyframe even if none is due.
+   * @returns {boolean} Whether it was written.
    */
-  write(content, about, compacts = false) {
-    if (this.#client.waiting.length >= WAITING_MAX) return;
+  write(content, about, { compacts = false, isUrgent = false } = {}) {
+    if (this.#client.waiting.length >= WAITING_MAX + (isUrgent ? RESERVE : 0)) return false;
     const { head, isLive } = this;
     const isDue = !this.#unseen && (this.#liveCount >= LIVE_MAX || this.#now() >= this.compactAt);
     // After a large deletion a keyframe is cheap, and lets the deleted text expire.
@@ -86,7 +89,7 @@ export class VersionLog {
     const version = encodeVersion(content, isKeyframe ? undefined : head, about);
     if (!version || version.bytes > this.bytesMax) {
       console.warn('inkmesh: the text is too large for its history');
-      return;
+      return false;
     }
     const { channel } = this.#subscription;
     const outdated = isLive && version.isKeyframe ? this.#drawing.content.filter(isOfHistory) : [];
@@ -95,6 +98,7 @@ export class VersionLog {
     const { op } = this.#client.publish(channel, version.strokes.at(-1), { removes });
     for (const rest of more) this.#client.publish(channel, undefined, { removes: rest });
     this.#own = { id: version.id, content, cost: version.cost, op };
+    return true;
   }
 
   /** @param {import('./timeline.js').Stroke[]} strokes */

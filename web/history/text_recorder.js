@@ -16,12 +16,14 @@ const LARGE_DELETION = 20;
 
 /**
  * @typedef {import('./text_versions.js').Edits} Edits
+ * @typedef {Parameters<import('./text_log.js').VersionLog['write']>[2]} WriteOptions
  *
  * @typedef {object} Text
  * @property {() => string} content
  * @property {() => boolean} isSynced Whether it has what the nodes have.
  * @property {() => number} people How many write in it, with this person.
  * @property {() => string} name This person's.
+ * @property {() => void} recorded Is called when a version has all that this person has written.
  */
 
 export class Recorder {
@@ -95,6 +97,15 @@ export class Recorder {
     this.#stepAt = Math.max(this.#stepAt, this.#now() + RACE_MS);
   }
 
+  /**
+   * Call it just before a change from elsewhere deletes words of this person that no version has. It needs no connection.
+   *
+   * @returns {boolean} Whether they are in the history now, or on their way.
+   */
+  rescue() {
+    return this.#recordToday({ isUrgent: true });
+  }
+
   /** Call it about twice a second. */
   tick() {
     if (!this.#log.isIdle || !this.#text.isSynced()) return;
@@ -109,13 +120,13 @@ export class Recorder {
 
   /** Records this person's edits now. Without a connection they wait. */
   flush() {
-    if (this.#edits && this.#log.isLive) this.#record(this.#text.content());
+    if (this.#edits && this.#log.isLive) this.#recordToday();
   }
 
   /** Records the text now, no matter who has changed it. */
   catchUp() {
     if (!this.#log.isLive || !this.#text.isSynced()) return;
-    this.#record(this.#text.content(), this.#log.isIdle && this.#now() >= this.#log.compactAt);
+    this.#recordToday({ compacts: this.#log.isIdle && this.#now() >= this.#log.compactAt });
     this.#checkAt = Infinity;
     this.#checkIn(Math.max(this.#log.compactAt - this.#now(), QUIET_MS * this.#backoff));
   }
@@ -123,7 +134,7 @@ export class Recorder {
   /** The page closes. The last person writes a keyframe, because deleted text would otherwise stay live until the next visit. */
   leave() {
     if (this.#text.people() > 1 || !this.#log.isLive || !this.#text.isSynced()) this.flush();
-    else this.#record(this.#text.content(), this.#edits !== undefined || this.#log.compactAt < Infinity);
+    else this.#recordToday({ compacts: this.#edits !== undefined || this.#log.compactAt < Infinity });
   }
 
   /** @param {number} ms */
@@ -133,8 +144,15 @@ export class Recorder {
     if (this.#checkAt > this.#now() + ms + spread) this.#checkAt = this.#now() + ms + spread * this.#random();
   }
 
-  /** @param {string} content @param {boolean} [compacts] */
-  #record(content, compacts = false) {
+  /** @param {WriteOptions} [options] */
+  #recordToday(options) {
+    const isRecorded = this.#record(this.#text.content(), options);
+    if (isRecorded) this.#text.recorded();
+    return isRecorded;
+  }
+
+  /** @param {string} content @param {WriteOptions} [options] @returns {boolean} Whether a version has it. */
+  #record(content, options = {}) {
     const endangered = this.#endangered;
     this.#endangered = undefined;
     if (endangered) this.#record(endangered());
@@ -142,9 +160,9 @@ export class Recorder {
     [this.#edits, this.#stepAt, this.#isCovered] = [undefined, Infinity, true];
     // Another person's version may have this content already, but not who wrote it.
     const hasWritten = edits && edits.added + edits.deleted > 0;
-    if (!compacts && !hasWritten && content === this.#log.head?.content) return;
+    if (!options.compacts && !hasWritten && content === this.#log.head?.content) return true;
     if (!edits) this.#backoff = Math.min(2 * this.#backoff, BACKOFF_MAX);
-    this.#log.write(content, { edits, by: this.#text.name() }, compacts);
+    return this.#log.write(content, { edits, by: this.#text.name() }, options);
   }
 }
 

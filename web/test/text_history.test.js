@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
+import * as Y from 'yjs';
 import { applyDelta, deltaOf } from '../history/text_delta.js';
 import { encodeVersion } from '../history/text_versions.js';
 import { channelOfRoom } from '../text/channel.js';
@@ -74,6 +75,39 @@ test('at random, every step shows what its page showed, nothing is deleted unrec
     const count = room.strokes.length;
     room.pass(300_000);
     assert.equal(room.strokes.length, count, `seed ${seed}: the pages have come to rest`);
+  }
+});
+
+test('at random, all that people write is in a version, also offline and while others delete its block', () => {
+  for (let seed = 1; seed <= SEEDS; ++seed) {
+    const room = new TextRoom(seed, [50, 400, 3_000][seed % 3]);
+    const upTo = (/** @type {number} */ n) => Math.floor(room.random() * n);
+    const pages = ['Ann', 'Bob', 'Tom'].map((name) => room.open(name));
+    const blocks = room.doc.getArray('blocks');
+    const written = [];
+    room.pass(4_000);
+    for (let turn = 0; turn < 200; ++turn) {
+      if (blocks.length < 3) blocks.push([new Y.Text('A block that is a large deletion. ')]);
+      const [page, choice] = [pages[upTo(3)], upTo(100)];
+      const block = page.blocks.get(upTo(page.blocks.length));
+      if (choice < 10) page[page.isOffline ? 'reconnect' : 'disconnect']();
+      else if (choice < 15) blocks.delete(upTo(blocks.length));
+      else if (block && choice < 25) page.editBlock(block);
+      else if (block) {
+        written.push(`(${turn})`);
+        page.editBlock(block, written.at(-1));
+      }
+      room.pass(upTo(8) === 0 ? upTo(9_000) : upTo(300));
+    }
+    for (const page of pages) if (page.isOffline) page.reconnect();
+    room.pass(120_000);
+    const history = contents(room);
+    assert.deepEqual(
+      written.filter((word) => !history.some((content) => content.includes(word))),
+      [],
+      `seed ${seed}`,
+    );
+    assert.equal(history.at(-1), room.text, `seed ${seed}`);
   }
 });
 

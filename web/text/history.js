@@ -3,7 +3,9 @@ import { ySyncPluginKey, yUndoPluginKey } from '@tiptap/y-tiptap';
 import { iconButton } from '../common/dom.js';
 import { language } from '../common/texts.js';
 import { showUndoNotice } from '../history/undo_notice.js';
+import { deletedNotice } from './deleted_notice.js';
 import { recordVersions } from './recording.js';
+import { restoreFragment } from './restore.js';
 
 /**
  * @typedef {object} TextParts
@@ -13,6 +15,7 @@ import { recordVersions } from './recording.js';
  * @property {import('yjs').Map<unknown>} facts It has the title.
  * @property {import('../client/inkmesh_client.js').InkmeshClient} client
  * @property {import('../client/subscription.js').Subscription} subscription
+ * @property {Awaited<ReturnType<typeof import('./saving.js').openCopy>>} copy
  */
 
 /** @param {import('../common/texts.js').Texts} texts @param {TextParts} parts */
@@ -20,7 +23,8 @@ export function keepHistory(texts, parts) {
   const { frame, editor, facts, client, subscription } = parts;
   const { credential } = frame;
   const { channel } = subscription;
-  const recordNow = recordVersions(parts);
+  const showDeleted = deletedNotice(texts, () => open());
+  const recordNow = recordVersions(parts, showDeleted);
 
   /** One edit for undo, with the title. @param {import('./content.js').Content} content */
   const restore = ({ title, doc }) => {
@@ -32,7 +36,7 @@ export function keepHistory(texts, parts) {
     const { captureTimeout, undoStack } = undoManager;
     const depth = undoStack.length;
     undoManager.captureTimeout = Infinity; // a long text takes longer than that
-    editor.view.dispatch(editor.state.tr.replaceWith(0, editor.state.doc.content.size, doc.content));
+    restoreFragment(ySyncPluginKey.getState(editor.state).type, doc);
     if (title !== frame.title) facts.doc.transact(() => facts.set('title', title), ySyncPluginKey);
     undoManager.captureTimeout = captureTimeout;
     undoManager.stopCapturing();

@@ -58,7 +58,11 @@ route.learnedAuth = (hasAuth) => (frame.links.areTokensIgnored = !hasAuth);
 const doc = new Y.Doc();
 const database = textDatabase(room, credential.user);
 const [copy, before] = await Promise.all([openCopy(database, doc), atMost(3_000, frame.visit.before)]);
-const { token } = credential;
+/** The provider awaits it before each sync, which may delete the blocks in which a closed tab has written. */
+const token = async () => {
+  await copy?.fetchUnsaved();
+  return typeof credential.token === 'function' ? credential.token() : credential.token;
+};
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
 const channel = openChannel(room, frame, { discover: homeAddress(), stay, copy });
 route.follow(provider);
@@ -136,7 +140,7 @@ showPens();
 frame.on('pens', (isDown) => facts.set('pens', isDown ? 'down' : 'up'));
 
 showPeople(frame, provider, channel);
-keepHistory(texts, { frame, editor, provider, facts, ...channel });
+keepHistory(texts, { frame, editor, provider, facts, copy, ...channel });
 
 // Updates of Yjs have no time, so writers note it in the document.
 doc.on('update', (_, origin, __, { beforeState, afterState }) => {

@@ -4,6 +4,7 @@ import { callNodes } from '../common/calls.js';
 import { cleanTitle } from '../common/title.js';
 import { VersionLog } from '../history/text_log.js';
 import { Recorder } from '../history/text_recorder.js';
+import { UnrecordedWords } from '../history/text_unrecorded.js';
 import { editBetween, writeContent } from './content.js';
 
 const TICK_MS = 500;
@@ -14,8 +15,9 @@ const LIMIT_SHARE = 1 / 4;
  * Records versions while nodes let this person write. Returns a function that records the text at once.
  *
  * @param {import('./history.js').TextParts} parts
+ * @param {() => void} onRescued Is called when somebody has deleted this person's words before they were recorded.
  */
-export function recordVersions({ frame, editor, provider, facts, client, subscription }) {
+export function recordVersions({ frame, editor, provider, facts, client, subscription, copy }, onRescued) {
   const read = () => ({ title: cleanTitle(facts.get('title')), doc: editor.state.doc });
   let content = read();
   const log = new VersionLog(client, subscription);
@@ -25,12 +27,26 @@ export function recordVersions({ frame, editor, provider, facts, client, subscri
     // The provider has removed this person's own state when the page closes.
     people: () => 1 + [...provider.awareness.getStates().keys()].filter((id) => id !== facts.doc.clientID).length,
     name: () => frame.look.name,
+    recorded: () => unrecorded.clear(),
   });
   let isRefused = false;
   const mayRecord = () => !isRefused && provider.authorizedScope !== 'readonly' && client.state.phase !== 'stopped';
   client.on('refused', (_, error) => {
     console.warn('inkmesh: a version of the text was refused:', error);
     isRefused ||= error.code === 'forbidden';
+  });
+
+  const unrecorded = new UnrecordedWords(facts.doc, (words) => {
+    if (!mayRecord() || !recorder.rescue()) return;
+    // Splitting a block or changing its type deletes its words too, but writes them again.
+    facts.doc.once('afterTransaction', () => {
+      const today = `${content.title}\n${content.doc.textContent}`;
+      if (words.some((piece) => !today.includes(piece.trim()))) onRescued();
+    });
+  });
+  copy?.on('fetched', () => {
+    const added = unrecorded.adopt(copy.unsavedClocks);
+    if (added > 0) recorder.edited({ added, deleted: 0, first: -1, last: -1 }, () => writeContent(content));
   });
 
   /** @param {boolean} isOwn */
@@ -43,9 +59,12 @@ export function recordVersions({ frame, editor, provider, facts, client, subscri
     if (isOwn) recorder.edited(edit, () => writeContent(before));
     else recorder.received(found, () => writeContent(before));
   };
+  /** Whether Yjs last changed by going back, which reaches the editor as changes from elsewhere do. */
+  let isRestoring = false;
+  facts.doc.on('beforeObserverCalls', ({ origin }) => (isRestoring = origin === ySyncPluginKey));
   editor.on('transaction', ({ transaction }) => {
     const { isChangeOrigin, isUndoRedoOperation } = transaction.getMeta(ySyncPluginKey) ?? {};
-    note(!isChangeOrigin || isUndoRedoOperation);
+    note(!isChangeOrigin || isUndoRedoOperation || isRestoring);
   });
   facts.observe((_, { local }) => note(local));
 

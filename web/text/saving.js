@@ -1,4 +1,5 @@
 // Whether the edits of a text are safe, by the board's rule: saved means on enough nodes, and what is not saved survives a reload.
+import { promisifyRequest } from 'idb-keyval';
 import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
 import { atMost } from '../common/at_most.js';
 import { watchFull } from './full.js';
@@ -7,9 +8,17 @@ const OPEN_MS = 3_000; // a busy browser answers late, and some never do
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
 /** The key of a flag in the copy. Unlike the start page's entry, it is shared by all people and tabs that use the copy. */
 const UNSAVED = 'unsaved';
+/** Under `[UNSAVED, client]` is the Yjs client and clock at which a page's unsaved edits begin. */
+const clockKeys = () => IDBKeyRange.bound([UNSAVED], [UNSAVED, []]);
+
+/** @param {unknown} error */
+const warnUnwritten = (error) => console.warn('inkmesh: the copy of the text cannot be written:', error);
 
 /** A copy that stops, and emits `lost`, when its database misses an update. y-indexeddb alone would go on, and throw at each edit. */
 class Copy extends IndexeddbPersistence {
+  /** As fetchUnsaved() has last read them. @type {[client: number, clock: number][]} */
+  unsavedClocks = [];
+  #hasClock = false;
   #isLost = false;
   #pendingWrites = 0;
 
@@ -24,7 +33,7 @@ class Copy extends IndexeddbPersistence {
         store(update, origin);
         if (origin !== this) this.#awaitWrites();
       } catch (error) {
-        console.warn('inkmesh: the copy of the text cannot be written:', error);
+        warnUnwritten(error);
         this.#lose();
       }
     };
@@ -50,9 +59,33 @@ class Copy extends IndexeddbPersistence {
   /** @param {boolean} isUnsaved Whether it has edits that no node has confirmed. */
   flag(isUnsaved) {
     if (this.#isLost) return;
-    this.set(UNSAVED, Number(isUnsaved)).catch((error) =>
-      console.warn('inkmesh: the copy of the text cannot be written:', error),
-    );
+    this.set(UNSAVED, Number(isUnsaved)).catch(warnUnwritten);
+    if (isUnsaved) return;
+    this.#hasClock = false;
+    this.del(/** @type {any} */ (clockKeys())).catch(warnUnwritten);
+  }
+
+  /** @param {number} clock This page's, before an edit. */
+  noteEdit(clock) {
+    this.flag(true);
+    if (this.#isLost || this.#hasClock) return;
+    this.#hasClock = true;
+    const { clientID } = this.doc;
+    this.set(/** @type {any} */ ([UNSAVED, clientID]), /** @type {any} */ ([clientID, clock])).catch(warnUnwritten);
+  }
+
+  /** Loads what other pages have left unsaved, and emits `fetched`. */
+  async fetchUnsaved() {
+    if (!this.isKept) return;
+    const fetch = async () => {
+      const clocks = await promisifyRequest(this.db.transaction('custom').objectStore('custom').getAll(clockKeys()));
+      if (clocks.length === 0) return;
+      await fetchUpdates(this);
+      this.unsavedClocks = clocks;
+      this.emit('fetched', []);
+    };
+    const warn = (/** @type {Error} */ error) => console.warn('inkmesh: the copy of the text cannot be read:', error);
+    await atMost(OPEN_MS, fetch().catch(warn));
   }
 
   /** Deletes the copy unless it has unsaved edits, maybe of another tab. */
@@ -142,9 +175,9 @@ export function watchSaving(provider, { copy, isUnsaved, isGuest, noteUnsaved },
     timer ??= setTimeout(() => isOver() || update({ connection: 'offline' }), OFFLINE_MS);
   };
 
-  provider.document.on('update', (_, origin) => {
+  provider.document.on('update', (_, origin, { clientID }, { beforeState }) => {
     if (origin === provider || origin === copy) return;
-    copy?.flag(true);
+    copy?.noteEdit(beforeState.get(clientID) ?? 0);
     update({ waiting: state.waiting + 1 });
   });
   provider.on('unsyncedChanges', () => update());

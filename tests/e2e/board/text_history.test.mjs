@@ -131,6 +131,54 @@ it('what a pupil deletes without a connection reaches the history at his next vi
   await goBackTo(await open(pupil, room, link), 'your street');
 });
 
+it('offline writing stays in its paragraph after going back, or is in the history if that was deleted', async () => {
+  const room = `${lee.prefix}offline`;
+  const link = await editLink(room);
+  const hers = await open(teacher, room);
+  await isConnected(hers);
+  await write(hers, '<p>Task: your street.</p><p>Mia: it is long.</p><p>Tom: we have a shop.</p>');
+  const his = await open(pupil, room, link);
+  const writeOffline = async (after, words) => {
+    await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
+    await his.evaluate(() => (globalThis.inkmesh.subscription.state = 'waiting')); // so that it records nothing either
+    await his.evaluate(([text, more]) => {
+      const { editor } = globalThis.inkmesh;
+      editor.commands.insertContentAt(editor.$nodes('paragraph').find(({ textContent }) => textContent.includes(text)).to - 1, more);
+    }, [after, words]);
+  };
+  await press(await goBackTo(hers, 'shop'), 'Close');
+  await hers.evaluate(() => globalThis.inkmesh.editor.commands.insertContentAt(19, '<p>JUNK</p>'));
+  await hers.evaluate(() => globalThis.inkmesh.editor.chain().focus('end').insertContent(' JUNK').run());
+  await his.getByText('shop. JUNK').waitFor();
+  await writeOffline('Mia', ' Very.');
+  await press(await goBackTo(hers, 'street.Mia'), 'Back to how it was');
+  await saved(hers);
+  await his.reload();
+  await shows(hers, '<p>Task: your street.</p><p>Mia: it is long. Very.</p><p>Tom: we have a shop.</p>');
+  await saved(his);
+  assert.equal(await his.locator('.history-notice').count(), 0);
+
+  await writeOffline('Tom', ' And a baker.');
+  await replaceAll(hers);
+  await saved(hers);
+  await his.reload();
+  await his.getByText('Somebody deleted what you wrote.').waitFor();
+  await press(his.locator('.history-notice'), 'Close');
+  await isConnected(his);
+  await his.waitForFunction(() => globalThis.inkmesh.client.state.waiting === 0);
+  await press(await goBackTo(hers, 'shop. And a baker.'), 'Back to how it was');
+
+  await his.getByText('And a baker.').waitFor();
+  await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
+  await his.getByText('And a baker.').click();
+  await his.keyboard.type('Hm');
+  await replaceAll(hers);
+  await saved(hers);
+  await his.evaluate(() => globalThis.inkmesh.provider.connect());
+  await his.getByText('Tom').waitFor({ state: 'detached' });
+  await goBackTo(hers, 'Hm');
+});
+
 it('a full history does not lock a text: its owner erases it, and with it a password', async () => {
   const room = `${lee.prefix}full`;
   const link = await editLink(room);

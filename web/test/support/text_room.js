@@ -4,6 +4,7 @@ import { Emitter } from '../../client/emitter.js';
 import { VersionLog } from '../../history/text_log.js';
 import { Recorder } from '../../history/text_recorder.js';
 import { contentOf, readTextSteps } from '../../history/text_steps.js';
+import { UnrecordedWords } from '../../history/text_unrecorded.js';
 import { Versions } from '../../history/text_versions.js';
 import { Timeline } from '../../history/timeline.js';
 
@@ -22,6 +23,9 @@ export function seeded(seed) {
     return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
   };
 }
+
+/** @param {Y.Doc} doc */
+const textOf = (doc) => doc.getText().toString() + doc.getArray('blocks').toJSON().join('');
 
 export class TextRoom {
   now = 1_700_000_000_000;
@@ -46,7 +50,7 @@ export class TextRoom {
   }
 
   get text() {
-    return this.doc.getText().toString();
+    return textOf(this.doc);
   }
 
   /** One direction of a connection, which keeps the order. @returns {(run: () => void) => void} */
@@ -113,13 +117,20 @@ class TextPage {
   subscription = Object.assign(new Emitter(), { channel: 'yjs:room', state: 'waiting', cursor: {} });
   #room;
   #isSynced = false;
+  #shown = '';
+  /** What waits for a connection. @type {(() => void)[] | undefined} */
+  #held;
 
   /** @param {TextRoom} room @param {string} name */
   constructor(room, name) {
     this.#room = room;
     this.openedAt = room.now;
-    [this.textDown, this.strokesDown] = [room.line(), room.line()];
-    const [textUp, strokesUp] = [room.line(), room.line()];
+    const line =
+      (send = room.line()) =>
+      (/** @type {() => void} */ run) =>
+        void (this.#held ? this.#held.push(() => send(run)) : send(run));
+    [this.textDown, this.strokesDown] = [line(), line()];
+    const [textUp, strokesUp] = [line(), line()];
     let [op, writing] = [0, ''];
     const client = Object.assign(new Emitter(), {
       client: `${name}-${room.random()}`,
@@ -142,12 +153,15 @@ class TextPage {
     const write = log.write.bind(log);
     log.write = (content, ...rest) => write((writing = content), ...rest);
     const text = {
-      content: () => this.text,
-      isSynced: () => this.#isSynced,
+      content: () => this.#shown,
+      recorded: () => unrecorded.clear(),
+      isSynced: () => this.#isSynced && !this.#held,
       people: () => room.pages.size,
       name: () => name,
     };
     this.recorder = new Recorder(log, text, { now, random: room.random });
+    const unrecorded = new UnrecordedWords(this.doc, () => this.recorder.rescue());
+    this.doc.on('afterTransaction', () => (this.#shown = this.text));
     this.doc.on('update', (update, origin) => origin === room || textUp(() => Y.applyUpdate(room.doc, update)));
 
     const [state, strokes] = [Y.encodeStateAsUpdate(room.doc), [...room.strokes]];
@@ -164,7 +178,7 @@ class TextPage {
   }
 
   get text() {
-    return this.doc.getText().toString();
+    return textOf(this.doc);
   }
 
   /** @param {Stroke[]} strokes */
@@ -190,6 +204,42 @@ class TextPage {
       this.doc.getText().insert(at, typed);
     });
     this.recorder.edited({ added: typed.length, deleted, first: 0, last: 0 }, () => before);
+  }
+
+  get isOffline() {
+    return this.#held !== undefined;
+  }
+
+  disconnect() {
+    this.#held = [];
+    this.subscription.state = 'waiting';
+  }
+
+  reconnect() {
+    const held = this.#held;
+    this.#held = undefined;
+    for (const send of held) send();
+    this.strokesDown(() => {
+      this.subscription.state = 'live';
+      this.subscription.emit('live');
+    });
+  }
+
+  /** Writes into a block, or deletes it. Blocks are nested types here too. @param {Y.Text} block @param {string} [words] */
+  editBlock(block, words) {
+    const before = this.text;
+    if (words) block.insert(block.length, words);
+    else this.blocks.delete(this.blocks.toArray().indexOf(block));
+    const growth = this.text.length - before.length;
+    this.recorder.edited(
+      { added: Math.max(growth, 0), deleted: Math.max(-growth, 0), first: 0, last: 0 },
+      () => before,
+    );
+  }
+
+  /** @returns {Y.Array<Y.Text>} */
+  get blocks() {
+    return this.doc.getArray('blocks');
   }
 
   /** Without a last word. What it has sent still arrives. */
