@@ -39,8 +39,7 @@ export class TextHistory extends /** @type {any} */ (HistoryPage) {
     this.picture.append(element('div', scroller, this.#sheet));
     if (parts.erase) {
       const onclick = async () => (await parts.erase()) && this.close();
-      const button = element('button', { type: 'button', className: 'control', onclick }, texts.eraseHistory);
-      this.panel.heading.lastElementChild.before(button);
+      this.panel.offer(texts.eraseHistory, onclick);
     }
     void this.read();
   }

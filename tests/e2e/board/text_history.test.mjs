@@ -179,6 +179,17 @@ it('offline writing stays in its paragraph after going back, or is in the histor
   await goBackTo(hers, 'Hm');
 });
 
+it('an edit is saved that is sent while the page still looks for unsaved ones, before its token', async () => {
+  const page = await open(teacher, `${lee.prefix}early`);
+  await page.evaluate(() => new Promise((resolve) => {
+    const { provider, editor } = globalThis.inkmesh;
+    provider.on('open', () => resolve(void editor.commands.insertContent('early')));
+    provider.configuration.websocketProvider.webSocket.close();
+  }));
+  await saved(page);
+  await shows(await open(pupil, `${lee.prefix}early`, await editLink(`${lee.prefix}early`)), '<p>early</p>');
+});
+
 it('a full history does not lock a text: its owner erases it, and with it a password', async () => {
   const room = `${lee.prefix}full`;
   const link = await editLink(room);
@@ -188,7 +199,9 @@ it('a full history does not lock a text: its owner erases it, and with it a pass
   const history = await goBackTo(his, 'password');
   assert.equal(await history.getByRole('button', { name: 'Erase the history' }).count(), 0);
   await press(history, 'Close');
-  await (await goBackTo(hers, 'password')).getByRole('button', { name: 'Erase the history' }).waitFor();
+  const clock = await hers.getByRole('button', { name: 'History', exact: true }).boundingBox();
+  const erase = await (await goBackTo(hers, 'password')).getByRole('button', { name: 'Erase the history' }).boundingBox();
+  assert.ok(erase.y > clock.y + clock.height, 'a double click on the clock does not reach it');
   await hers.keyboard.press('Escape');
 
   let op = 0;
