@@ -333,7 +333,7 @@ bool MemoryStore::read_records(const Records& records, const Origin& origin, con
   for (std::size_t at = place_of(records, after + 1); at < records.size(); ++at) {
     const Record& record = records[at];
     const StrokePtr& stroke = record.stroke;
-    if (!read.upto.empty() && first_seq(*stroke) > read.upto.at(origin)) break;
+    if (!read.upto.empty() && std::max(first_seq(*stroke), after + 1) > read.upto.at(origin)) break;
     if (record.damaged) {
       done.damaged.push_back({origin, std::max(first_seq(*stroke), after + 1)});
       return true;

@@ -303,7 +303,8 @@ class Model {
     std::size_t bytes = 0;
     for (const auto& [origin, log] : channels_[read.channel]) {
       if (!read.only.empty() && read.only != origin) continue;
-      for (Seq seq = read.after.at(origin) + 1; seq <= log.size(); ++seq) {
+      const Seq last = std::min<Seq>(log.size(), read.upto.empty() ? kNumberMax : read.upto.at(origin));
+      for (Seq seq = read.after.at(origin) + 1; seq <= last; ++seq) {
         bytes += stroke_bytes(*log[seq - 1]);
         if (!done.strokes.empty() && (bytes > read.limit_bytes || done.strokes.size() >= read.limit_strokes)) {
           done.more = true;
