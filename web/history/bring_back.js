@@ -9,7 +9,7 @@ const BESIDE = 40; // between today's version of a shape and the old one
 /** Properties that the editor changes by itself. */
 const INVISIBLE = new Set(['index', 'boundElements', 'seed', 'status', 'lastCommittedPoint', 'isDeleted']);
 
-/** A worksheet's page comes back locked, because whoever deleted or moved it has unlocked it first. @param {Element} element */
+/** A worksheet's page comes back locked, because it had to be unlocked to be deleted or moved. @param {Element} element */
 export const lockedIfPage = (element) => (isPage(element) && !element.locked ? { ...element, locked: true } : element);
 
 /**
