@@ -18,7 +18,7 @@ export class PensSwitch {
     };
     this.button = element(
       'button',
-      { id: 'pens', type: 'button', className: 'control labelled', hidden: true, onclick },
+      { id: 'pens-switch', type: 'button', className: 'control labelled', hidden: true, onclick },
       icon('pensDown'),
       element('span', {}, texts.pensDown),
     );

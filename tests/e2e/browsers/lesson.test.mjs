@@ -76,7 +76,7 @@ function coveredBy(selector) {
 }
 
 async function putPensDown() {
-  await teacher.click('#pens');
+  await teacher.click('#pens-switch');
   await pupil.sees('#pens-notice', 'You can only watch');
 }
 
@@ -172,7 +172,7 @@ function lessonOn(kind) {
     await draw(teacher, 'rectangle', [600, 500]);
     for (const person of [teacher, pupil]) await hasShapes(person, ...PAGES, 'ellipse', 'rectangle');
     await isWatching(true);
-    await teacher.click('#pens');
+    await teacher.click('#pens-switch');
     await isWatching(false);
   });
 
@@ -250,7 +250,7 @@ describe(`a lesson in ${browser}`, () => {
       await putPensDown();
       await pictures('text-pens-down', teacher, pupil);
       assert.deepEqual(await pupil.run(coveredBy, '#pens-notice'), []);
-      await teacher.click('#pens');
+      await teacher.click('#pens-switch');
       await pupil.sees('.tiptap[contenteditable=true]');
     });
 
