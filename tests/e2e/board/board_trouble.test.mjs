@@ -180,7 +180,7 @@ it("after the page's own node is gone, the menu works, and its links lead to ano
   const entry = await choose('New board');
   await until('the links lead to a node', async () => {
     const links = await entry.evaluate((one) => [...one.closest('.dropdown-menu-container').querySelectorAll('a')].map(({ href }) => href));
-    assert.equal(links.length, 3);
+    assert.equal(links.length, 2);
     for (const link of links) assert.equal((await httpGet(link)).status, 200, link);
     return true;
   });

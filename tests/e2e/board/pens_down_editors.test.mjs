@@ -91,10 +91,13 @@ it('a board saves what a guest is in the middle of, takes nothing more, and give
   assert.deepEqual(await pupil.elements(), drawn);
   assert.equal(await pupil.page.getByRole('dialog').count(), 0);
   await pupil.page.getByTestId('main-menu-trigger').click();
+  const entry = pupil.page.getByRole('button', { name: 'History' });
+  await entry.waitFor();
   assert.equal(await pupil.page.getByText('Add a PDF').count(), 0);
-  await pupil.page.getByRole('button', { name: 'History' }).click();
-  await pupil.page.getByRole('slider').waitFor();
-  assert.equal(await pupil.page.getByRole('button', { name: /Bring this back|Back to how/ }).count(), 0);
+  await entry.click();
+  // Not the slider, which is hidden if the shapes came so quickly that they are one step.
+  await pupil.page.locator('.history-what .person-label').waitFor();
+  assert.equal(await pupil.page.getByRole('button', { name: /Bring this back|Back to how/, includeHidden: true }).count(), 0);
 });
 
 it('a pad does the same', async () => {

@@ -176,6 +176,7 @@ it('pad: lines and title go back, the pens stay down, and one undo reverses that
   await shows([400, 450], 'Fractions');
   await pupil.page.click('#clear');
   await press(pupil.page.locator('dialog'), 'Clear');
+  await shows([], 'Fractions'); // the pad is cleared only when the dialog has closed
   await draw(pupil, 500, 550, 600);
   await rename(pupil.page, 'Rude');
   await shows([500, 550, 600], 'Rude');
