@@ -4,14 +4,14 @@
 // build/release. See README.md.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFile, copyFile, lstat, mkdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { projectRoot, temporaryFolder } from '../e2e/support/cluster.mjs';
+import { temporaryFolder } from '../e2e/support/cluster.mjs';
 import { check, missingKeys } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { writeNotice } from './notice_scene.mjs';
-import { PACKAGE_NAMES, releases, releasesFolder } from './released.mjs';
+import { PACKAGE_NAMES, releasesFolder } from './released.mjs';
 import { writeStores } from './scene.mjs';
 import { writeSignIn } from './sign_in_scene.mjs';
 
@@ -69,21 +69,10 @@ async function recordInit(program, folder) {
   }
 }
 
-/**
- * Links to the npm packages in web/released, where nodes get them from. web/keep_release.mjs is about to replace those of the release
- * before, so its links become copies. Git stores equal files once.
- */
+/** They add nothing to a clone, because web/released has the same files, and git stores equal files once. */
 async function recordNpmPackages(checkout, folder) {
   for (const name of PACKAGE_NAMES.map((one) => `inkmesh-${one}.tgz`)) {
-    const earlier = path.join(releases.findLast((release) => release.folder < folder).folder, name);
-    if ((await lstat(earlier)).isSymbolicLink()) {
-      const bytes = await readFile(earlier);
-      await rm(earlier);
-      await writeFile(earlier, bytes);
-    }
-    const served = await readlink(path.join(checkout, 'build/release/web/files', name));
-    await rm(path.join(folder, name), { force: true });
-    await symlink(path.relative(folder, path.join(projectRoot, 'web/released', served)), path.join(folder, name));
+    await copyFile(path.join(checkout, 'build/release/web/files', name), path.join(folder, name));
   }
 }
 
