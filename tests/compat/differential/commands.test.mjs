@@ -164,7 +164,11 @@ const COMMANDS = [
   {
     command: 'invite',
     parts: { name: ['Ms Lee', 'lee@staff.example.org', '李老师'], config: [['--config', '{folder}/sign_in.yaml'], ['-c', 'sign_in.yaml']] },
-    shown: (text) => claimsOf(text.trim().split('#sign-in=')[1]),
+    shown(text) {
+      const claims = claimsOf(text.trim().split('#sign-in=')[1]);
+      delete claims.channels[`yjs:${Object.keys(claims.rooms)[0]}`]; // 1.0 has added it, for the history of her texts
+      return claims;
+    },
   },
 ];
 

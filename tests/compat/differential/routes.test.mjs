@@ -207,7 +207,8 @@ const ROUTES = [
     target: ['', '&last=2', '&since=0', '&cursor=%7B%7D', '&live=1'].map((start) => `/channels/fixed/events?once=1&wait=0${start}`),
     query: QUERIES,
     headers: [...HEADERS, { 'last-event-id': '{}' }, { 'last-event-id': '' }],
-    shown: (text) => comparable(text).split('\n').filter((line) => /^(data|id):/.test(line)),
+    // 1.0 has added `before`.
+    shown: (text) => comparable(text.replace(/,"before":(null|"[^"]*")/, '')).split('\n').filter((line) => /^(data|id):/.test(line)),
   },
   { method: 'GET', target: ['/access', '/access?channel=open_1', '/access?room=fixed'], query: QUERIES, headers: HEADERS },
   { method: 'GET', target: ['/welcome'], query: QUERIES, headers: HEADERS, shown: (text) => ({ ...JSON.parse(text), client: '' }) },
