@@ -695,7 +695,7 @@ paths:
           description: The link is on its way to the nodes at which somebody waits.
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/AcceptedSignal"}
+              schema: {type: object}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}

@@ -22,7 +22,9 @@ server::HttpResponse SignalRates::admit(const SignalSent& sent, std::uint32_t si
                                  refill_ms});
   }
   JsonWriter json;
-  return json_response(202, json.begin_object().member("channel", sent.channel).end_object().take());
+  json.begin_object();
+  if (valid_client_channel(sent.channel)) json.member("channel", sent.channel);  // typed codes have an internal one
+  return json_response(202, json.end_object().take());
 }
 
 }  // namespace inkmesh::node

@@ -22,6 +22,8 @@ const BODIES = {
   sendSignal: JSON.stringify({ data: 1 }),
   readForBackup: 'internal',
   makeLink: JSON.stringify({ channel: 'plan', right: 'read' }),
+  showCode: JSON.stringify({ channel: 'plan', code: 'BCDFGHJKL', link: '/' }),
+  openCode: JSON.stringify({ code: 'short' }),
 };
 const QUERIES = {
   readHistory: ['since=0'],
@@ -32,8 +34,8 @@ const QUERIES = {
   giveUpNodes: ['nodes=ws9'],
   readBoardPage: ['board=plan'],
 };
-/** These succeed only for `inkmesh backup`, or after the loss of a node. */
-const FAILURES = { readForBackup: 400, giveUpNodes: 409 };
+/** These succeed only for `inkmesh backup`, after the loss of a node, or while a code is shown. */
+const FAILURES = { readForBackup: 400, giveUpNodes: 409, openCode: 400 };
 const REDIRECTS = ['returnFromLogin', 'returnFromLogout'];
 /** Their bodies differ between two identical calls. Each removal is a new stroke. */
 const VOLATILE = [

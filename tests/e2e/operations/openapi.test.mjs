@@ -38,6 +38,7 @@ function sampleOf({ operationId, parameters }) {
   const bodies = {
     publishStroke: stroke(1), storeFile: FILE, storeNamedFile: FILE, updateDocument: UPDATE, revokeTokens: { jti: 'a', until: timeIn(60) },
     readForBackup: FILE, makeLink: { channel: 'sample', right: 'read' }, sendSignal: { data: 1 },
+    showCode: { channel: 'sample', code: 'SAMPLE-1', link: '/' }, openCode: { code: 'SAMPLE-2' },
   };
   return { given: Object.fromEntries(parameters.filter(({ required }) => required).map(({ name }) => [name, SAMPLES[name]])), body: bodies[operationId] };
 }
