@@ -36,6 +36,13 @@ export class VersionLog {
   #liveCount = 0;
   /** This page's last version, until a node has sent it back. @type {(Base & {op: number, ack?: any}) | undefined} */
   #own;
+  #isPaused = false;
+  /**
+   * The urgent versions that no node has stored. One without `op` waits for the end of a pause.
+   *
+   * @type {{content: string, about: Parameters<VersionLog['write']>[1], op?: number}[]}
+   */
+  #urgent = [];
 
   /**
    * @param {Pick<import('../client/inkmesh_client.js').InkmeshClient, 'client' | 'waiting' | 'publish' | 'cancel' | 'on'>} client
@@ -50,7 +57,33 @@ export class VersionLog {
     subscription.on('reset', () => this.#drawing.clear());
     subscription.on('live', () => this.#update(true));
     client.on('ack', ({ op }, ack) => op === this.#own?.op && (this.#own.ack = ack));
+    client.on('ack', ({ op }) => (this.#urgent = this.#urgent.filter((one) => one.op !== op)));
     client.on('refused', () => (this.#own = undefined));
+  }
+
+  get isPaused() {
+    return this.#isPaused;
+  }
+
+  /** Takes back the versions that wait, because they would take the room that a writer makes by deleting text. */
+  pause() {
+    if (this.#isPaused) return;
+    this.#isPaused = true;
+    const waiting = new Set(this.#client.waiting.map(({ op }) => op));
+    this.#urgent = this.#urgent.filter(({ op }) => waiting.has(op)).map(({ content, about }) => ({ content, about }));
+    this.#cancelWaiting();
+  }
+
+  resume() {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    for (const { content, about } of this.#urgent.splice(0)) this.write(content, about, { isUrgent: true });
+    this.changed(false, false);
+  }
+
+  #cancelWaiting() {
+    for (const { op } of this.#client.waiting) this.#client.cancel(op);
+    this.#own = undefined;
   }
 
   get isLive() {
@@ -78,9 +111,14 @@ export class VersionLog {
    * @param {string} content
    * @param {{edits?: import('./text_versions.js').Edits, by?: string}} about
    * @param {{compacts?: boolean, isUrgent?: boolean}} [options] `compacts`: write a keyframe even if none is due.
-   * @returns {boolean} Whether it was written.
+   * @returns {boolean} Whether it was written, or will be after a pause.
    */
   write(content, about, { compacts = false, isUrgent = false } = {}) {
+    if (this.#isPaused) {
+      if (!isUrgent || this.#urgent.length >= RESERVE) return false;
+      this.#urgent.push({ content, about });
+      return true;
+    }
     if (this.#client.waiting.length >= WAITING_MAX + (isUrgent ? RESERVE : 0)) return false;
     const { head, isLive } = this;
     const isDue = !this.#unseen && (this.#liveCount >= LIVE_MAX || this.#now() >= this.compactAt);
@@ -98,6 +136,7 @@ export class VersionLog {
     const { op } = this.#client.publish(channel, version.strokes.at(-1), { removes });
     for (const rest of more) this.#client.publish(channel, undefined, { removes: rest });
     this.#own = { id: version.id, content, cost: version.cost, op };
+    if (isUrgent) this.#urgent.push({ content, about, op });
     return true;
   }
 
@@ -107,9 +146,10 @@ export class VersionLog {
     if (!this.isLive) return;
     if (strokes.some(({ removes = {} }) => Object.keys(removes).some((name) => name.endsWith('~expunged')))) {
       // What waits may have the very text that the owner is erasing.
-      for (const { op } of this.#client.waiting) this.#client.cancel(op);
-      this.#own = undefined;
+      this.#cancelWaiting();
+      this.#urgent = [];
       this.erased();
+      this.resume();
     }
     this.#update(false);
   }

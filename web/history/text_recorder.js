@@ -108,7 +108,7 @@ export class Recorder {
 
   /** Call it about twice a second. */
   tick() {
-    if (!this.#log.isIdle || !this.#text.isSynced()) return;
+    if (this.#log.isPaused || !this.#log.isIdle || !this.#text.isSynced()) return;
     if (!this.#isStarted) {
       this.#isStarted = true;
       const { head } = this.#log;
@@ -153,6 +153,7 @@ export class Recorder {
 
   /** @param {string} content @param {WriteOptions} [options] @returns {boolean} Whether a version has it. */
   #record(content, options = {}) {
+    if (this.#log.isPaused && !options.isUrgent) return false;
     const endangered = this.#endangered;
     this.#endangered = undefined;
     if (endangered) this.#record(endangered());

@@ -279,3 +279,20 @@ test("a guest gets no user by claiming one, or the teacher's client", () => {
   const users = peopleIn({ id: 3, states }, { client: 'his', present }).map(({ user }) => user);
   assert.deepEqual(users, ['lee', undefined, undefined]);
 });
+
+test('a paused history records nothing but rescued words, and those only after the pause', () => {
+  const room = new TextRoom();
+  const page = room.open('Ann');
+  room.pass(1_000);
+  const count = room.strokes.length;
+  page.log.pause();
+  page.edit(0, 0, 'words that only this page has');
+  assert.ok(page.recorder.rescue());
+  page.edit(0, 25, '');
+  room.pass(20_000);
+  assert.equal(room.strokes.length, count);
+  page.log.resume();
+  room.pass(20_000);
+  const contents = room.steps().map(({ content }) => content);
+  assert.deepEqual(contents.slice(-2), ['words that only this page has', ' has']);
+});

@@ -1,6 +1,7 @@
 // Tells the recorder of the history what happens in the editor and to the page.
 import { ySyncPluginKey } from '@tiptap/y-tiptap';
 import { callNodes } from '../common/calls.js';
+import { fullInReason } from '../common/full_words.js';
 import { cleanTitle } from '../common/title.js';
 import { VersionLog } from '../history/text_log.js';
 import { Recorder } from '../history/text_recorder.js';
@@ -36,6 +37,25 @@ export function recordVersions({ frame, editor, provider, facts, client, subscri
     isRefused ||= error.code === 'forbidden';
   });
 
+  /** Whether the text has got more since the history paused. Once that is saved, the text has had the first use of the room. */
+  let hasGrown = false;
+  /** @param {number} limit A guest may not ask for it, and so learns it only from a refusal. */
+  const giveWay = (limit) => {
+    log.bytesMax = LIMIT_SHARE * limit;
+    if (!log.isPaused) hasGrown = false;
+    log.pause();
+  };
+  client.on('state', () => {
+    const limit = client.waiting.find((entry) => entry.limit)?.limit;
+    if (limit) giveWay(limit);
+  });
+  provider.on('close', ({ event }) => {
+    const limit = fullInReason(event?.reason)?.limit;
+    if (!limit) return;
+    giveWay(limit);
+    hasGrown = true; // by what was refused
+  });
+
   const unrecorded = new UnrecordedWords(facts.doc, (words) => {
     if (!mayRecord() || !recorder.rescue()) return;
     // Splitting a block or changing its type deletes its words too, but writes them again.
@@ -55,6 +75,7 @@ export function recordVersions({ frame, editor, provider, facts, client, subscri
     content = read();
     const found = mayRecord() && editBetween(before, content);
     if (!found) return;
+    hasGrown ||= found.added > 0;
     const { shift: _, ...edit } = found;
     if (isOwn) recorder.edited(edit, () => writeContent(before));
     else recorder.received(found, () => writeContent(before));
@@ -68,7 +89,11 @@ export function recordVersions({ frame, editor, provider, facts, client, subscri
   });
   facts.observe((_, { local }) => note(local));
 
-  setInterval(() => mayRecord() && recorder.tick(), TICK_MS);
+  setInterval(() => {
+    if (!mayRecord()) return;
+    if (hasGrown && provider.synced && provider.unsyncedChanges === 0) log.resume();
+    recorder.tick();
+  }, TICK_MS);
   document.addEventListener('visibilitychange', () => mayRecord() && recorder.flush());
   addEventListener('pagehide', () => mayRecord() && recorder.leave());
 

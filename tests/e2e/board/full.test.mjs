@@ -171,10 +171,18 @@ it('a full text takes edits again when saved or unsaved text is deleted', async 
 
   await paste(pupil);
   await says(pupil, 'size limit');
+  // A version that waited would race the unsaved text for the room.
+  await until('no version waits', () => pupil.page.evaluate(() => globalThis.inkmesh.client.waiting.length === 0));
   await cut(pupil, 1);
   await shows(teacher, 70_020);
   await saved(pupil.page);
   await pupil.page.locator('#show-full').waitFor({ state: 'hidden' });
+
+  await cut(pupil, 1);
+  await until('the history goes on', async () => {
+    await pupil.page.evaluate(() => void globalThis.inkmesh.editor.commands.insertContent('x'));
+    return /"deleted":[1-9]/.test(await historyOf(`yjs:${ann.prefix}essay`));
+  });
 });
 
 it('"Remove for good" reaches the file of a photo and its earlier versions, and Delete the title in the list', async () => {

@@ -150,6 +150,7 @@ class TextPage {
     const acks = room.line();
     const now = () => room.now;
     const log = new VersionLog(/** @type {any} */ (client), /** @type {any} */ (this.subscription), now);
+    this.log = log;
     const write = log.write.bind(log);
     log.write = (content, ...rest) => write((writing = content), ...rest);
     const text = {
