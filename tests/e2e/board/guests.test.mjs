@@ -172,6 +172,10 @@ it('a colleague continues in a text with the link when his token is refused, and
   await page.waitForFunction(() => globalThis.isSyncedAgain);
   await saved(page);
 
+  // The page may have dropped the revoked sign-in by now, and then there would be nobody to sign out.
+  await signIn(colleague, await invite(cluster, 'dan'));
+  await open(colleague, text.link);
+  await page.locator('#avatars [title="dan"]').waitFor();
   const other = await colleague.context.newPage();
   await other.goto(`${node.http}/healthz`);
   await other.evaluate(() => localStorage.setItem('inkmesh.session', JSON.stringify({ isSignedOut: true })));
