@@ -58,20 +58,24 @@ async function replaceAll(page) {
   await page.keyboard.type('x');
 }
 
-/** Opens the history, and moves its slider back to the last version that has some words. */
-async function goBackTo(page, words) {
+/** Opens the history, and moves its slider back to the last version that has some words. `isEarlier`: not to the newest of all. */
+async function goBackTo(page, words, isEarlier = false) {
   await press(page, 'History');
   const history = page.getByRole('dialog', { name: 'History' });
   await history.locator('.history-when strong', { hasText: /\d/ }).waitFor();
   const slider = history.locator('input[type=range]'); // it is hidden while there is one version
   await until(`a version with ${words}`, async () => {
     await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
-    if ((await history.getByRole('document').textContent()).includes(words)) return true;
+    const isAllowed = !isEarlier || (await slider.evaluate(({ value, max }) => value !== max));
+    if (isAllowed && (await history.getByRole('document').textContent()).includes(words)) return true;
     await slider.press((await slider.inputValue()) === '0' ? 'End' : 'ArrowLeft');
     return false;
   });
   return history;
 }
+
+/** Rescued words are the newest version until a page has recorded today's text again, and the view follows the newest one. */
+const restore = async (page, words) => press(await goBackTo(page, words, true), 'Back to how it was');
 
 /** Writes a text with a token that has no right on its channel, as links had before texts had a history. */
 async function writeUnrecorded(room) {
@@ -151,7 +155,7 @@ it('offline writing stays in its paragraph after going back, or is in the histor
   await hers.evaluate(() => globalThis.inkmesh.editor.chain().focus('end').insertContent(' JUNK').run());
   await his.getByText('shop. JUNK').waitFor();
   await writeOffline('Mia', ' Very.');
-  await press(await goBackTo(hers, 'street.Mia'), 'Back to how it was');
+  await restore(hers, 'street.Mia');
   await saved(hers);
   await his.reload();
   await shows(hers, '<p>Task: your street.</p><p>Mia: it is long. Very.</p><p>Tom: we have a shop.</p>');
@@ -166,7 +170,7 @@ it('offline writing stays in its paragraph after going back, or is in the histor
   await press(his.locator('.history-notice'), 'Close');
   await isConnected(his);
   await his.waitForFunction(() => globalThis.inkmesh.client.state.waiting === 0);
-  await press(await goBackTo(hers, 'shop. And a baker.'), 'Back to how it was');
+  await restore(hers, 'shop. And a baker.');
 
   await his.getByText('And a baker.').waitFor();
   await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
