@@ -97,7 +97,7 @@ void Socket::await_input(std::shared_ptr<Reader> reader, bool at_once) {
   reactor_.start_op(reactor::read_op, native_handle(), impl_.get_implementation().reactor_data_, &wait_, false, true);
 }
 
-ssize_t Socket::read_now(char* into, std::size_t size) {
+ssize_t Socket::read_now(char* into, std::size_t size, int flags) {
   if (empty_) {
     errno = EAGAIN;
     return -1;
@@ -114,7 +114,7 @@ ssize_t Socket::read_now(char* into, std::size_t size) {
   message.msg_iovlen = 1;
   message.msg_control = control.data();
   message.msg_controllen = control.size();
-  const ssize_t got = recvmsg(native_handle(), &message, MSG_DONTWAIT);
+  const ssize_t got = recvmsg(native_handle(), &message, flags | MSG_DONTWAIT);
   empty_ = got < 0 ? errno == EAGAIN : got > 0 && nothing_follows(message) && !has_hung_up();
   return got;
 }

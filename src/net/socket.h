@@ -42,7 +42,7 @@ class Socket : public asio::ip::tcp::socket {
   void await_input(std::shared_ptr<Reader> reader, bool at_once = false);
   /// Like recv() without blocking. Fails with EAGAIN, and without a system call, if the socket was empty after the last read and
   /// await_input() has not ended since. A new socket counts as empty.
-  ssize_t read_now(char* into, std::size_t size);
+  ssize_t read_now(char* into, std::size_t size, int flags = 0);
   /// Like send() without blocking, and without SIGPIPE.
   ssize_t write_now(const char* bytes, std::size_t size);
 

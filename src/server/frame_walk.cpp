@@ -18,24 +18,9 @@ constexpr std::uint64_t kShortFragmentBytes = 1'000;
 
 }  // namespace
 
-std::size_t FrameWalk::skip_request(const char* data, std::size_t size) {
-  std::size_t at = 0;
-  while (at < size && blank_line_ < 4) {
-    const char c = data[at++];
-    if (c == '\r') {
-      blank_line_ = blank_line_ == 2 ? 3 : 1;
-    } else if (c == '\n' && (blank_line_ == 1 || blank_line_ == 3)) {
-      ++blank_line_;
-    } else {
-      blank_line_ = 0;
-    }
-  }
-  return at;
-}
-
 FrameWalk::Verdict FrameWalk::feed(const char* data, std::size_t size, MonotonicMs now_ms, const FrameLimits& limits) {
   Verdict worst = Verdict::fine;
-  std::size_t at = blank_line_ < 4 ? skip_request(data, size) : 0;
+  std::size_t at = 0;
   while (at < size) {
     if (payload_left_ > 0) {
       const std::uint64_t step = std::min<std::uint64_t>(payload_left_, size - at);

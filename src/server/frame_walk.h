@@ -31,7 +31,7 @@ class FrameWalk {
  public:
   enum class Verdict { fine, slow_down, abuse, broken, too_large };
 
-  /// Reads the next bytes of the connection, beginning with its HTTP request.
+  /// Reads the next bytes behind the handshake.
   Verdict feed(const char* data, std::size_t size, MonotonicMs now_ms, const FrameLimits& limits);
 
   /// How many bytes of the last feed() the reader may have. After `abuse` or worse, they end within the refused frame's header. Otherwise
@@ -64,7 +64,6 @@ class FrameWalk {
   }
 
  private:
-  std::size_t skip_request(const char* data, std::size_t size);
   Verdict on_header(MonotonicMs now_ms, const FrameLimits& limits);
   void on_frame_end();
 
@@ -75,7 +74,6 @@ class FrameWalk {
   std::size_t unfinished_bytes_ = 0;
   std::size_t accepted_bytes_ = 0;
   std::uint32_t fragments_ = 0;
-  std::uint8_t blank_line_ = 0;  // bytes read of the CR LF CR LF that ends the request
   std::uint8_t header_size_ = 0;
   std::uint8_t header_need_ = 2;
   bool in_message_ = false;

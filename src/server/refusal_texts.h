@@ -14,6 +14,8 @@ struct HttpResponse;
 /// An HTTP error whose field `problem` tells it from others with the same status, so that no caller has to read the message.
 HttpResponse http_refusal(int status, ProblemCode problem, std::string_view message);
 
+constexpr const char* kNodeStops = "the node is stopping";
+
 /// A control frame has 125 bytes, of which the close code takes 2.
 constexpr std::size_t kCloseReasonBytesMax = 123;
 

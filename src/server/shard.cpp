@@ -9,8 +9,10 @@
 
 #include <asio/ip/address_v6.hpp>
 #include <asio/post.hpp>
+#include <websocketpp/common/network.hpp>
 
 #include "base/random_seed.h"
+#include "server/http_session.h"
 
 namespace inkmesh::server {
 namespace {
@@ -66,7 +68,6 @@ Shard::Shard(unsigned index, ServerShared& shared, asio::io_context& io, Accepto
     if (const Endpoint* const endpoint = route.endpoint())
       protocols_.push_back(endpoint->protocol(*endpoint, shared.settings, shared.sink));
   }
-  endpoint_.set_user_agent("inkmesh");
   for (auto& [door, acceptor] : acceptors) {
     listeners_.push_back(std::make_unique<Listener>(io, door, std::move(acceptor)));
     accept_next(*listeners_.back());
@@ -93,10 +94,16 @@ void Shard::apply(const ServerPolicy& policy) {
   // Each connection checks itself anew, spread over some time.
   const MonotonicMs now_ms = monotonic_ms();
   connections_.for_each(
-      [now_ms](ConnId conn, const auto& connection) { connection->check_again(now_ms + conn % kApplyMs); });
+      [now_ms](ConnId conn, const auto& connection) { connection->check_by(now_ms + conn % kApplyMs); });
 }
 
 // ---- sending --------------------------------------------------------------------------------------------------------
+
+void Shard::serve(Connection& connection, MonotonicMs now_ms) {
+  // Without any other work there is no order to keep.
+  if (queue_.empty() && !throttle_.is_on() && shared_.sink.idle()) return connection.handle_received(now_ms);
+  queue_.add(connection);
+}
 
 bool Shard::serve_next() {
   if (queue_.empty()) return false;
@@ -107,7 +114,7 @@ bool Shard::serve_next() {
     throttled_.insert(&next);
     return true;
   }
-  const auto keep = next.get_shared();
+  const auto keep = next.shared_from_this();
   next.handle_received(began_us / 1000);
   if (!queue_.empty()) charge_served(monotonic_us() - began_us);
   return true;
@@ -137,18 +144,10 @@ void Shard::send(const std::vector<Outgoing>& frames) {
   for (const Outgoing& one : frames) {
     const bool crowd = is_crowd(one);
     std::optional<SharedBytes> form;  // for those that read compressed frames; null while it is being made
-    for (Connection* connection : find_all(one.to, one.kind)) {
-      if (connection == nullptr) continue;
-      if (is_stream(one.kind)) {
-        connection->send_events(one, crowd);
-        continue;
-      }
-      const bool compressed = one.compressed != nullptr && connection->reads_compressed();
-      connection->send(one.frames, one.messages, one.credit_bytes, crowd, compressed);
-      if (one.mistakes > 0) connection->count_mistakes(one.mistakes);
-      if (!compressed) continue;
-      if (!form) form = compress(one, connection->share());
-      if (*form != nullptr) connection->release(one.frames, *form, crowd);
+    for (ClientSession* client : find_all(one.to, one.kind)) {
+      if (!client->deliver(one, crowd)) continue;
+      if (!form) form = compress(one, client->connection().share());
+      if (*form != nullptr) client->release(one.frames, *form, crowd);
     }
   }
 }
@@ -162,30 +161,40 @@ SharedBytes Shard::compress(const Outgoing& one, std::uint64_t share) {
 }
 
 void Shard::release(const Outgoing& one, const SharedBytes& form) {
-  for (Connection* connection : find_all(one.to, one.kind)) {
-    if (connection != nullptr) connection->release(one.frames, form, is_crowd(one));
-  }
+  for (ClientSession* client : find_all(one.to, one.kind))
+    client->release(one.frames, form, is_crowd(one));
 }
 
 void Shard::answer(ConnId conn, HttpResponse&& response) {
-  if (Connection* connection = find(conn)) connection->answer(std::move(response));
+  const Connection* const connection = find(conn);
+  if (connection != nullptr && connection->session() != nullptr) connection->session()->answer(std::move(response));
 }
 
 void Shard::follow(FollowEvents&& request) {
-  if (Connection* connection = find(request.conn)) connection->follow(std::move(request));
+  if (HttpSession* http = find_http(request.conn)) http->follow(std::move(request));
 }
 
 void Shard::close(ConnId conn, std::uint16_t code, std::string reason) {
-  if (Connection* connection = find(conn)) connection->close(code, std::move(reason));
+  if (ClientSession* client = find_client(conn)) client->close(code, std::move(reason));
 }
 
 void Shard::pause(ConnId conn, bool paused) {
-  if (Connection* connection = find(conn)) connection->pause(paused);
+  if (ClientSession* client = find_client(conn)) client->pause(paused);
 }
 
 Connection* Shard::find(ConnId conn) {
   const auto* const found = connections_.find(number_of(conn));
   return found == nullptr ? nullptr : found->get();
+}
+
+HttpSession* Shard::find_http(ConnId conn) {
+  const Connection* const connection = find(conn);
+  return connection == nullptr ? nullptr : connection->http();
+}
+
+ClientSession* Shard::find_client(ConnId conn) {
+  const Connection* const connection = find(conn);
+  return connection == nullptr ? nullptr : connection->client();
 }
 
 ClientProtocol* Shard::protocol_of(const Route& route) const {
@@ -203,10 +212,11 @@ std::string Shard::paths() const {
 }
 
 /// The result is valid until the next call.
-const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind) {
+const std::vector<ClientSession*>& Shard::find_all(const std::shared_ptr<const std::vector<ConnId>>& list,
+                                                   ConnKind kind) {
   if (list->size() >= kManyRecipients) {
     for (const Found& known : found_) {
-      if (known.list == list && known.kind == kind) return known.connections;
+      if (known.list == list && known.kind == kind) return known.clients;
     }
   }
   const ConnId begin = conn_as(kind, ConnId{index_} << kConnShardShift);
@@ -216,17 +226,26 @@ const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std:
   Found& made = many ? found_[found_next_++ % found_.size()] : found_once_;
   made.list = many ? list : nullptr;
   made.kind = kind;
-  made.connections.clear();
+  made.clients.clear();
+  // In two passes, so that the cache misses of all recipients overlap.
+  finding_.clear();
   for (auto at = first; at != last; ++at) {
-    Connection* const connection = find(*at);
-    if (connection != nullptr && !many) connection->prefetch();
-    made.connections.push_back(connection);
+    if (Connection* const connection = find(*at)) {
+      connection->prefetch();
+      finding_.push_back(connection);
+    }
   }
-  return made.connections;
+  for (const Connection* connection : finding_) {
+    if (ClientSession* const client = connection->client()) {
+      client->prefetch();
+      made.clients.push_back(client);
+    }
+  }
+  return made.clients;
 }
 
-void Shard::flush_later(Connection& connection) {
-  if (!std::exchange(connection.flush_pending, true)) to_flush_.push_back(&connection);
+void Shard::flush_later(ClientSession& client) {
+  if (!std::exchange(client.flush_pending, true)) to_flush_.push_back(&client);
   flush_later();
 }
 
@@ -241,7 +260,8 @@ void Shard::flush() {
   while (!to_flush_.empty()) {
     flushing_.swap(to_flush_);
     for (std::size_t i = 0; i < flushing_.size(); ++i) {
-      if (i + 1 < flushing_.size()) flushing_[i + 1]->prefetch();
+      if (i + 1 < flushing_.size()) flushing_[i + 1]->connection().prefetch();
+      if (i + 2 < flushing_.size()) flushing_[i + 2]->prefetch();
       flushing_[i]->flush_pending = false;
       flushing_[i]->flush();
     }
@@ -252,8 +272,8 @@ void Shard::flush() {
   flush_due_ = false;
 }
 
-void Shard::flush_with_crowd(Connection& connection) {
-  if (!std::exchange(connection.crowd_pending, true)) crowd_.push_back(connection.id());
+void Shard::flush_with_crowd(ClientSession& client) {
+  if (!std::exchange(client.crowd_pending, true)) crowd_.push_back(client.id());
   flush_later();
 }
 
@@ -264,11 +284,11 @@ void Shard::flush_crowd() {
   if (crowd_.empty()) return;
   const std::uint64_t until_us = monotonic_us() + kCrowdFlushUs;
   for (std::size_t flushed = 1; !crowd_.empty(); ++flushed) {
-    Connection* connection = find(crowd_.front());
+    ClientSession* const client = find_client(crowd_.front());
     crowd_.pop_front();
-    if (connection == nullptr) continue;
-    connection->crowd_pending = false;
-    connection->flush();
+    if (client == nullptr) continue;
+    client->crowd_pending = false;
+    client->flush();
     if (flushed % kFlushesPerClockRead == 0 && monotonic_us() >= until_us) break;
   }
   if (crowd_.empty()) return;
@@ -279,9 +299,9 @@ void Shard::flush_crowd() {
   });
 }
 
-void Shard::report_later(Connection& connection) {
-  if (std::exchange(connection.credit_pending, true)) return;
-  to_report_.push_back(connection.id());
+void Shard::report_later(ClientSession& client) {
+  if (std::exchange(client.credit_pending, true)) return;
+  to_report_.push_back(client.id());
   if (std::exchange(report_due_, true)) return;
   report_timer_.expires_after(kReportDelay);
   report_timer_.async_wait([this](const asio::error_code& cancelled) {
@@ -293,12 +313,17 @@ void Shard::report_all() {
   report_due_ = false;
   credits_.reserve(credits_.size() + to_report_.size());
   for (const ConnId conn : to_report_) {
-    Connection* connection = find(conn);
-    if (connection == nullptr) continue;
-    connection->credit_pending = false;
-    connection->report_credit();
+    ClientSession* const client = find_client(conn);
+    if (client == nullptr) continue;
+    client->credit_pending = false;
+    client->report_credit();
   }
   to_report_.clear();
+}
+
+void Shard::tell_later(const SendCredit& credit) {
+  credits_.push_back(credit);
+  flush_later();
 }
 
 void Shard::tell_credits() {
@@ -343,8 +368,7 @@ void Shard::admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& s
     stats_.refused.add(1);
     return;
   }
-  const bool memory_short = shared_.memory_short.load(std::memory_order_relaxed);
-  if (stats_.handshakes.value() >= (memory_short ? handshakes_max_ / 10 + 1 : handshakes_max_)) {
+  if (stats_.handshakes.value() >= (shared_.is_memory_short() ? handshakes_max_ / 10 + 1 : handshakes_max_)) {
     end_a_handshake(share_of(address));
   }
 
@@ -352,30 +376,24 @@ void Shard::admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& s
   socket.set_option(asio::ip::tcp::no_delay(true), error);
   setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kSocketUnsentBytes, sizeof kSocketUnsentBytes);
 
-  const WsConnection::ptr connection = endpoint_.get_connection();
   const ConnId conn = next_id();
-  connection->begin(*connection, *this, conn, std::move(socket), address, !proxy, door == Door::admin);
+  const Connection::Origin origin{address, proxy, door == Door::admin};
+  const auto connection = std::make_shared<Connection>(*this, conn, std::move(socket), origin);
   connections_.at(conn) = connection;
   shared_.sockets.fetch_add(1, std::memory_order_relaxed);
   stats_.accepted.add(1);
-  stats_.handshakes.add(1);
-  enter_handshakes(*connection);
-  connection->open_stream(proxy);
+  connection->start();
 }
 
 ConnId Shard::next_id() {
   return (ConnId{index_} << kConnShardShift) | ++last_conn_;
 }
 
-ConnId Shard::renumber(Connection& connection) {
-  const ConnId old = number_of(connection.id());
+ConnId Shard::renumber(ConnId old) {
   const ConnId conn = next_id();
   const std::shared_ptr<Connection> kept = connections_.at(old);  // a copy: the next line may move the entry
   connections_.at(conn) = kept;
   connections_.erase(old);
-  // These lists have the old id.
-  found_.fill({});
-  connection.crowd_pending = connection.credit_pending = false;
   return conn;
 }
 
@@ -389,17 +407,18 @@ void Shard::end_a_handshake(std::uint64_t newcomer_share) {
                             [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
   }
   Connection* const oldest = find(*from->second.begin());
-  leave_handshakes(*oldest);
-  if (!oldest->idle()) stats_.refused.add(1);
+  if (!oldest->http()->is_idle()) stats_.refused.add(1);
   oldest->cut();
 }
 
 void Shard::enter_handshakes(const Connection& connection) {
-  handshakes_[connection.handshake_share()].insert(connection.id());
+  handshakes_[connection.peer_share()].insert(connection.id());
+  stats_.handshakes.add(1);
 }
 
 void Shard::leave_handshakes(const Connection& connection) {
-  const auto share = handshakes_.find(connection.handshake_share());
+  stats_.handshakes.subtract(1);
+  const auto share = handshakes_.find(connection.peer_share());
   if (share == handshakes_.end()) return;
   share->second.erase(connection.id());
   if (share->second.empty()) handshakes_.erase(share);
@@ -423,9 +442,7 @@ void Shard::on_tick() {
   });
   apply_revocations(now_ms);
   release_throttled(now_ms);
-  if (!draining_) return;
-  for (const auto& connection : all_connections())
-    connection->stop_if_read();
+  if (draining_) for_each_client([](ClientSession& client) { client.stop_if_read(); });
 }
 
 /// Revocations that follow each other closely share one pass over the connections.
@@ -434,14 +451,19 @@ void Shard::apply_revocations(MonotonicMs now_ms) {
   const std::uint64_t version = tokens_->revocations_version();
   if (std::exchange(revocations_version_, version) == version) return;
   revocations_checked_ms_ = now_ms;
-  for (const auto& connection : all_connections())
-    connection->check_tokens(now_ms);
+  for_each_client([now_ms](ClientSession& client) { client.check_tokens(now_ms); });
 }
 
 std::vector<std::shared_ptr<Connection>> Shard::all_connections() const {
   std::vector<std::shared_ptr<Connection>> all;
   connections_.for_each([&all](ConnId /*conn*/, const auto& connection) { all.push_back(connection); });
   return all;
+}
+
+void Shard::for_each_client(const std::function<void(ClientSession&)>& act) {
+  for (const auto& connection : all_connections()) {
+    if (ClientSession* const client = connection->client()) act(*client);
+  }
 }
 
 void Shard::drain(std::uint32_t grace_ms, std::uint32_t retry_ms, std::function<void()> finished) {
@@ -451,14 +473,16 @@ void Shard::drain(std::uint32_t grace_ms, std::uint32_t retry_ms, std::function<
   asio::error_code ignored;
   for (const auto& listener : listeners_) {
     listener->acceptor.close(ignored);
-    listener->retry.cancel(ignored);
+    listener->retry.cancel();
   }
   batch([&] {
     for (const auto& connection : all_connections()) {
-      if (connection->phase() == Connection::Phase::handshake) connection->cut();
-      connection->begin_stop(retry_ms);
-      if (grace_ms == 0) connection->stop();
+      if (connection->awaits_request()) connection->cut();
     }
+    for_each_client([=](ClientSession& client) {
+      client.begin_stop(retry_ms);
+      if (grace_ms == 0) client.stop();
+    });
   });
   await_grace(grace_ms);
   finish_if_drained();
@@ -470,10 +494,7 @@ void Shard::await_grace(std::uint32_t grace_ms) {
   grace_timer_.async_wait([this, grace_ms](const asio::error_code& cancelled) {
     if (cancelled) return;
     bool some_were_open = false;
-    batch([&] {
-      for (const auto& connection : all_connections())
-        some_were_open = connection->stop() || some_were_open;
-    });
+    batch([&] { for_each_client([&](ClientSession& client) { some_were_open = client.stop() || some_were_open; }); });
     some_were_open ? await_grace(grace_ms) : close_all();
   });
 }
@@ -485,23 +506,24 @@ void Shard::close_all() {
   }
 }
 
-void Shard::remove(Connection& connection) {
-  if (connection.flush_pending) {
-    to_flush_.erase(std::remove(to_flush_.begin(), to_flush_.end(), &connection), to_flush_.end());
-  }
+void Shard::forget(const ClientSession& client) {
+  if (client.flush_pending) to_flush_.erase(std::remove(to_flush_.begin(), to_flush_.end(), &client), to_flush_.end());
   found_.fill({});
+}
+
+void Shard::remove(Connection& connection) {
+  shared_.sockets.fetch_sub(1, std::memory_order_relaxed);
   queue_.leave(connection);
   throttled_.erase(&connection);
-  connections_.erase(number_of(connection.id()));
+  connections_.erase(connection.id());
   finish_if_drained();
 }
 
 void Shard::finish_if_drained() {
   if (!draining_ || connections_.size() != 0 || !finished_) return;
-  asio::error_code ignored;
-  tick_timer_.cancel(ignored);
-  report_timer_.cancel(ignored);
-  grace_timer_.cancel(ignored);
+  tick_timer_.cancel();
+  report_timer_.cancel();
+  grace_timer_.cancel();
   // Posted: handlers that are ready run before.
   asio::post(io_, std::exchange(finished_, nullptr));
 }

@@ -23,6 +23,7 @@
 #include "base/throttle.h"
 #include "model/split_map.h"
 #include "server/client_protocol.h"
+#include "server/client_session.h"
 #include "server/compression.h"
 #include "server/connection.h"
 #include "server/deflate.h"
@@ -31,7 +32,6 @@
 #include "server/http.h"
 #include "server/server.h"
 #include "server/timer_wheel.h"
-#include "server/websocketpp_config.h"
 
 namespace inkmesh::server {
 
@@ -39,6 +39,10 @@ namespace inkmesh::server {
 struct ServerShared {
   ServerShared(ServerSettings s, ServerSink k, HttpFiles f)
       : settings(std::move(s)), sink(std::move(k)), files(std::move(f)), compression(settings.compression_wait_ms) {}
+
+  bool is_memory_short() const {
+    return memory_short.load(std::memory_order_relaxed);
+  }
 
   const ServerSettings settings;
   const ServerSink sink;
@@ -132,9 +136,89 @@ class Shard {
     return stats_;
   }
 
- private:
-  friend class Connection;  // uses the rest
+  // ---- for its connections and their sessions ----
 
+  ShardStats& stats() {
+    return stats_;
+  }
+  ServerShared& shared() const {
+    return shared_;
+  }
+  asio::io_context& io() const {
+    return io_;
+  }
+  bool is_draining() const {
+    return draining_;
+  }
+
+  // As the operator has set them last.
+  const LimitSettings& limits() const {
+    return limits_;
+  }
+  const Pages& pages() const {
+    return pages_;
+  }
+  const TrustedProxies& proxies() const {
+    return proxies_;
+  }
+  /// Null: connections are not encrypted.
+  SSL_CTX* tls() const {
+    return tls_.get();
+  }
+  /// Null: the cluster has no `auth`.
+  const std::shared_ptr<const access::TokenChecker>& tokens() const {
+    return tokens_;
+  }
+
+  /// Null: the route is no WebSocket.
+  ClientProtocol* protocol_of(const Route& route) const;
+  EventsProtocol& events_protocol() const {
+    return *events_protocol_;
+  }
+  /// Of all endpoints, for people: "/ws".
+  std::string paths() const;
+  Inflater& inflater() {
+    return inflater_;
+  }
+  TimerWheel& wheel() {
+    return wheel_;
+  }
+  Throttle& throttle() {
+    return throttle_;
+  }
+  FairQueue& queue() {
+    return queue_;
+  }
+
+  /// Handles what the connection has received: now, or when it is its turn.
+  void serve(Connection& connection, MonotonicMs now_ms);
+  /// Null: the connection has ended, has another id by now, or speaks no HTTP.
+  HttpSession* find_http(ConnId conn);
+  /// Returns a new id for a connection, which must take it.
+  ConnId renumber(ConnId old);
+
+  /// Connections that wait for a request share limits.handshakes.
+  bool has_room_for_handshake() const {
+    return stats_.handshakes.value() < handshakes_max_;
+  }
+  void enter_handshakes(const Connection& connection);
+  void leave_handshakes(const Connection& connection);
+
+  void flush_later(ClientSession& client);
+  /// For frames that very many clients get, see flush_crowd().
+  void flush_with_crowd(ClientSession& client);
+  /// Asks for a client's credit together with that of others.
+  void report_later(ClientSession& client);
+  /// The node gets this credit with the next flush.
+  void tell_later(const SendCredit& credit);
+  void tell_credits();
+
+  /// Before the session is destroyed.
+  void forget(const ClientSession& client);
+  /// After its socket is closed.
+  void remove(Connection& connection);
+
+ private:
   struct Listener {
     Listener(asio::io_context& io, Door d, asio::ip::tcp::acceptor&& a) : door(d), acceptor(std::move(a)), retry(io) {}
     const Door door;
@@ -142,11 +226,11 @@ class Shard {
     asio::steady_timer retry;
     asio::ip::tcp::endpoint peer;  ///< of the accepted socket, which cannot name it after a reset
   };
-  /// The connections of one list of recipients that are in this shard and of one kind. Ended ones may be null.
+  /// The clients of one list of recipients that are in this shard and of one kind. Some may have ended.
   struct Found {
     std::shared_ptr<const std::vector<ConnId>> list;
     ConnKind kind = ConnKind::text;
-    std::vector<Connection*> connections;
+    std::vector<ClientSession*> clients;
   };
 
   void release_throttled(MonotonicMs now_ms);
@@ -155,19 +239,14 @@ class Shard {
   void on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket);
   void admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket);
   ConnId next_id();
-  /// Returns a new id for the connection, which must take it. What comes for its old id is dropped.
-  ConnId renumber(Connection& connection);
   void end_a_handshake(std::uint64_t newcomer_share);
-  void enter_handshakes(const Connection& connection);
-  void leave_handshakes(const Connection& connection);
 
   Connection* find(ConnId conn);
-  const std::vector<Connection*>& find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind);
-  /// Null: the route is no WebSocket.
-  ClientProtocol* protocol_of(const Route& route) const;
-  /// Of all endpoints, for people: "/ws".
-  std::string paths() const;
+  ClientSession* find_client(ConnId conn);
+  const std::vector<ClientSession*>& find_all(const std::shared_ptr<const std::vector<ConnId>>& list, ConnKind kind);
   std::vector<std::shared_ptr<Connection>> all_connections() const;
+  /// `act` may end connections.
+  void for_each_client(const std::function<void(ClientSession&)>& act);
 
   void start_ticks();
   void on_tick();
@@ -182,19 +261,11 @@ class Shard {
 
   void flush();
   void flush_later();
-  void flush_later(Connection& connection);
-  void flush_with_crowd(Connection& connection);
   void flush_crowd();
-  /// Reports a connection's credit together with that of others.
-  void report_later(Connection& connection);
   void report_all();
-  void tell_credits();
-  /// After its socket is closed.
-  void remove(Connection& connection);
 
   const unsigned index_;
   ServerShared& shared_;
-  // As the operator has set them last.
   LimitSettings limits_;
   std::size_t handshakes_max_ = 0;
   Pages pages_;
@@ -208,7 +279,6 @@ class Shard {
   ShardStats stats_;
 
   asio::io_context& io_;
-  WsServer endpoint_;
   std::vector<std::unique_ptr<ClientProtocol>> protocols_;  // one for each endpoint
   std::unique_ptr<EventsProtocol> events_protocol_;
   std::vector<std::unique_ptr<Listener>> listeners_;
@@ -226,12 +296,13 @@ class Shard {
   asio::steady_timer report_timer_;
   asio::steady_timer grace_timer_;
 
-  std::array<Found, 8> found_;  // for lists with many recipients; emptied when a connection ends
+  std::array<Found, 8> found_;  // for lists with many recipients; emptied when a client ends
   std::size_t found_next_ = 0;
   Found found_once_;
+  std::vector<Connection*> finding_;
 
-  std::vector<Connection*> to_flush_;
-  std::vector<Connection*> flushing_;
+  std::vector<ClientSession*> to_flush_;
+  std::vector<ClientSession*> flushing_;
   std::deque<ConnId> crowd_;  // connections to flush after all others; some have ended
   bool crowd_due_ = false;    // flush_crowd() runs soon
   bool flush_due_ = false;    // flush() runs soon

@@ -18,9 +18,14 @@ class TimerWheel {
 
   explicit TimerWheel(MonotonicMs now_ms) : tick_(now_ms / kTickMs) {}
 
+  /// The first tick that is not before this time.
+  static std::uint64_t tick_of(MonotonicMs due_ms) {
+    return (due_ms + kTickMs - 1) / kTickMs;
+  }
+
   /// Adds an entry for `due_ms`, or for about 50 s from now if that comes first. Returns its tick.
   std::uint64_t add(ConnId conn, MonotonicMs due_ms) {
-    const std::uint64_t due = std::clamp((due_ms + kTickMs - 1) / kTickMs, tick_ + 1, tick_ + kSlots - 1);
+    const std::uint64_t due = std::clamp(tick_of(due_ms), tick_ + 1, tick_ + kSlots - 1);
     slots_[due % kSlots].push_back(Entry{conn, due});
     return due;
   }

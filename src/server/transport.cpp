@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <string_view>
 #include <utility>
@@ -15,6 +14,7 @@
 #include <openssl/sslerr.h>
 
 #include <asio/error.hpp>
+#include <asio/post.hpp>
 
 #include "access/tls.h"
 #include "server/http.h"
@@ -23,9 +23,6 @@
 namespace inkmesh::server {
 namespace {
 
-using websocketpp::transport::error::make_error_code;
-
-constexpr std::size_t kBuffersInOneWrite = 64;
 /// Clients ask for new keys after some gigabytes.
 constexpr std::uint32_t kKeyUpdatesMax = 100;
 constexpr std::size_t kRecordBytesMax = std::size_t{16} << 10;  // of TLS
@@ -47,53 +44,37 @@ HttpResponse not_encrypted() {
   return answer;
 }
 
-Transport::error_code translated(const asio::error_code& error) {
-  return error == asio::error::eof ? make_error_code(websocketpp::transport::error::eof) : error;
-}
-
 }  // namespace
 
-void Transport::adopt(asio::ip::tcp::socket&& socket) {
-  socket_.emplace(std::move(socket));
-  fd_ = socket_->native_handle();
-  alive_ms_ = monotonic_ms();
-}
-
-Transport::timer_ptr Transport::set_timer(long duration_ms, websocketpp::transport::timer_handler handler) {
-  auto timer = std::make_shared<asio::steady_timer>(socket_->get_executor(), std::chrono::milliseconds(duration_ms));
-  timer->async_wait([timer, keep = get_shared(), handler = std::move(handler)](const asio::error_code& error) {
-    handler(error ? make_error_code(websocketpp::transport::error::operation_aborted) : error_code());
-  });
-  return timer;
-}
+Transport::Transport(asio::ip::tcp::socket&& socket)
+    : socket_(std::move(socket)), alive_ms_(monotonic_ms()), fd_(socket_.native_handle()) {}
 
 void Transport::await_bytes(std::size_t count, std::function<void()> then) {
   const int least = static_cast<int>(count);
   setsockopt(fd_, SOL_SOCKET, SO_RCVLOWAT, &least, sizeof least);
-  socket_->async_wait(asio::ip::tcp::socket::wait_read,
-                      [this, keep = get_shared(), then = std::move(then)](const asio::error_code& error) {
-                        if (error || shut_down_ || closed_) return;
-                        const int any = 1;
-                        setsockopt(fd_, SOL_SOCKET, SO_RCVLOWAT, &any, sizeof any);
-                        then();
-                      });
+  socket_.async_wait(asio::ip::tcp::socket::wait_read,
+                     [this, keep = shared_from_this(), then = std::move(then)](const asio::error_code& error) {
+                       if (error || shut_down_ || closed_) return;
+                       const int any = 1;
+                       setsockopt(fd_, SOL_SOCKET, SO_RCVLOWAT, &any, sizeof any);
+                       then();
+                     });
 }
 
 // ---- TLS ------------------------------------------------------------------------------------------------------------
 
-void Transport::encrypt(SSL_CTX* context, websocketpp::transport::init_handler ready) {
+void Transport::encrypt(SSL_CTX* context) {
   tls_ = std::make_unique<Tls>();
   tls_->ssl.reset(SSL_new(context));
   SSL_set_fd(tls_->ssl.get(), fd_);
   SSL_set_accept_state(tls_->ssl.get());
   access::count_key_updates(tls_->ssl.get(), tls_->key_updates);
-  tls_->on_ready = std::move(ready);
   on_handshake_step(SSL_ERROR_WANT_READ);
 }
 
 void Transport::continue_handshake() {
   tls_->in_step = true;
-  run_handshake_step([this, keep = get_shared()]() mutable {
+  run_handshake_step([this, keep = shared_from_this()]() mutable {
     SSL* const ssl = tls_->ssl.get();
     const int error = access::tls_call(ssl, [ssl] { return SSL_do_handshake(ssl); }).error;
     const bool is_http = error == SSL_ERROR_SSL && ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST;
@@ -106,7 +87,7 @@ void Transport::continue_handshake() {
       static_cast<void>(::recv(fd_, request.data(), request.size(), MSG_DONTWAIT));
     }
     // The last reference must not end on this thread.
-    const auto executor = socket_->get_executor();
+    const auto executor = socket_.get_executor();
     asio::post(executor, [this, kept = std::move(keep), error] {
       tls_->in_step = false;
       on_handshake_step(error);
@@ -116,40 +97,36 @@ void Transport::continue_handshake() {
 
 void Transport::on_handshake_step(int result) {
   if (closed_) return finish_close();
-  if (result == SSL_ERROR_NONE) return end_handshake({});
-  if (result != SSL_ERROR_WANT_READ && result != SSL_ERROR_WANT_WRITE) {
-    return end_handshake(make_error_code(websocketpp::transport::error::tls_error));
+  if (result == SSL_ERROR_NONE) {
+    alive_ms_ = monotonic_ms();
+    // Until now another thread has read the socket, which net::Socket does not allow.
+    SSL_set0_rbio(tls_->ssl.get(), socket_.make_bio().release());
+    return on_encrypted();
   }
+  if (result != SSL_ERROR_WANT_READ && result != SSL_ERROR_WANT_WRITE) return on_input_ended();
   const auto room =
       result == SSL_ERROR_WANT_READ ? asio::ip::tcp::socket::wait_read : asio::ip::tcp::socket::wait_write;
-  socket_->async_wait(room, [this, keep = get_shared()](const asio::error_code& error) {
+  socket_.async_wait(room, [this, keep = shared_from_this()](const asio::error_code& error) {
     if (closed_ || shut_down_) return;
-    error ? end_handshake(translated(error)) : continue_handshake();
+    error ? on_input_ended() : continue_handshake();
   });
-}
-
-void Transport::end_handshake(error_code error) {
-  alive_ms_ = monotonic_ms();
-  // Until now another thread has read the socket, which net::Socket does not allow.
-  if (!error) SSL_set0_rbio(tls_->ssl.get(), socket_->make_bio().release());
-  if (const auto handler = std::exchange(tls_->on_ready, nullptr)) handler(error);
 }
 
 void Transport::read_encrypted() {
   SSL* const ssl = tls_->ssl.get();
+  std::string bytes(wanted_bytes_, '\0');
   const access::TlsResult result =
-      access::tls_call(ssl, [&] { return SSL_read(ssl, read_buffer_, static_cast<int>(read_buffer_bytes_)); });
-  if (result.error == SSL_ERROR_NONE) return on_read_done({}, result.bytes);
-  if (tls_->key_updates < kKeyUpdatesMax) {
-    if (result.error == SSL_ERROR_WANT_READ) return socket_->await_input(get_shared());
-    if (result.error == SSL_ERROR_WANT_WRITE) {
-      return socket_->async_wait(asio::ip::tcp::socket::wait_write,
-                                 [this, keep = get_shared()](const asio::error_code& error) { on_readable(error); });
-    }
+      access::tls_call(ssl, [&] { return SSL_read(ssl, bytes.data(), static_cast<int>(bytes.size())); });
+  if (result.error == SSL_ERROR_NONE) {
+    bytes.resize(result.bytes);
+    return on_read(std::move(bytes));
   }
-  on_read_done(result.error == SSL_ERROR_ZERO_RETURN ? asio::error::make_error_code(asio::error::eof)
-                                                     : asio::error::make_error_code(asio::error::connection_reset),
-               0);
+  if (tls_->key_updates >= kKeyUpdatesMax) return on_read_failed();
+  if (result.error == SSL_ERROR_WANT_READ) return await_input();
+  if (result.error != SSL_ERROR_WANT_WRITE) return on_read_failed();
+  read_pending_ = true;
+  socket_.async_wait(asio::ip::tcp::socket::wait_write,
+                     [this, keep = shared_from_this()](const asio::error_code& error) { on_readable(error); });
 }
 
 /// Sends up to a record. What the socket does not take counts as sent all the same: it follows by itself.
@@ -189,7 +166,7 @@ void Transport::write_encrypted(std::string_view& unsent) {
 
 /// False: the socket still does not take all that waits.
 bool Transport::send_blocked() {
-  if (!blocked_ || shut_down_) return true;
+  if (!blocked_) return true;
   std::string& waiting = tls_->blocked;
   std::string_view unsent = waiting;
   write_encrypted(unsent);
@@ -198,100 +175,81 @@ bool Transport::send_blocked() {
     wait_for_room();
     return false;
   }
-  waiting = std::string();  // frees its memory
+  waiting.shrink_to_fit();
   blocked_ = false;
   return true;
 }
 
 // ---- reading --------------------------------------------------------------------------------------------------------
 
-void Transport::async_read_at_least(std::size_t, char* buf, std::size_t len,
-                                    const websocketpp::transport::read_handler& handler) {
-  if (shut_down_ || reading_stopped_) return;
-  // websocketpp passes the same handler with each read of frames. One copy serves all.
-  if (!read_handler_kept_) {
-    read_handler_ = handler;
-    read_handler_kept_ = frames_;
-  }
-  read_buffer_ = buf;
-  read_buffer_bytes_ = len;
-  read_wanted_ = true;
+void Transport::read(std::size_t bytes_max) {
+  if (reading_stopped_) return;
+  wanted_bytes_ = static_cast<std::uint32_t>(bytes_max);
   start_read();
 }
 
 void Transport::start_read() {
-  if (paused_ || read_pending_ || held_bytes_ > 0 || closed_) return;
-  read_pending_ = true;
-  if (!unread_.empty()) {
-    const std::size_t size = unread_.copy(read_buffer_, read_buffer_bytes_);
-    unread_.erase(0, size);
-    if (unread_.empty()) unread_ = std::string();  // frees its memory
-    asio::post(socket_->get_executor(), [this, keep = get_shared(), size] { on_read_done({}, size); });
-    return;
-  }
+  if (wanted_bytes_ == 0 || paused_ || read_pending_ || reading_stopped_ || closed_) return;
   // The rest of a record that was read already does not make the socket readable again. SSL_has_pending() would also count
   // a record whose end has not arrived: the loop would ask for it until it is there.
-  socket_->await_input(get_shared(), tls_ && !shut_down_ && SSL_pending(tls_->ssl.get()) > 0);
+  await_input(!input_.empty() || (tls_ && SSL_pending(tls_->ssl.get()) > 0));
+}
+
+void Transport::await_input(bool at_once) {
+  read_pending_ = true;
+  socket_.await_input(shared_from_this(), at_once);
 }
 
 void Transport::on_readable(const asio::error_code& error) {
-  if (error) return on_read_done(error, 0);
-  if (closed_) return on_read_done(asio::error::operation_aborted, 0);
-  tls_ && !shut_down_ ? read_encrypted() : read_plain();
+  read_pending_ = false;
+  if (closed_) return;
+  // `error` is no sign then that the peer has closed: cancelling a write cancels the read as well.
+  if (shut_down_) return drop_input();
+  // handle_received() may have come first.
+  if (reading_stopped_ || wanted_bytes_ == 0) return;
+  if (error) return on_read_failed();
+  if (!input_.empty()) return report_input();
+  tls_ ? read_encrypted() : read_plain();
 }
 
 void Transport::read_plain() {
-  const ssize_t got = socket_->read_now(read_buffer_, read_buffer_bytes_);
-  if (got > 0) return on_read_done({}, static_cast<std::size_t>(got));
-  if (got == 0) return on_read_done(asio::error::eof, 0);
-  const int reason = errno;
-  if (reason == EAGAIN) return socket_->await_input(get_shared());
-  on_read_done({reason, asio::error::get_system_category()}, 0);
+  std::string bytes(wanted_bytes_, '\0');
+  const ssize_t got = socket_.read_now(bytes.data(), bytes.size());
+  if (got <= 0) return got < 0 && errno == EAGAIN ? await_input() : on_read_failed();
+  bytes.resize(static_cast<std::size_t>(got));
+  on_read(std::move(bytes));
 }
 
-void Transport::on_read_done(const asio::error_code& error, std::size_t size) {
-  read_pending_ = false;
-  if (error) peer_gone_ = true;
-  if (shut_down_) {
-    drop_read(error, size);
-    return;
-  }
-  if (error) return finish_read(translated(error), size);
+void Transport::on_read(std::string&& bytes) {
+  input_ = std::move(bytes);
+  report_input();
+}
+
+void Transport::on_read_failed() {
+  peer_gone_ = true;
+  on_input_ended();
+}
+
+void Transport::report_input() {
   alive_ms_ = monotonic_ms();
-  held_bytes_ = size;
   count_stall(alive_ms_);
   if (!paused_) on_received(alive_ms_);
 }
 
 void Transport::handle_received(MonotonicMs now_ms) {
-  if (paused_ || shut_down_ || held_bytes_ == 0) return;
-  const std::size_t size = std::exchange(held_bytes_, 0);
+  if (paused_ || reading_stopped_ || !input_waits()) return;
+  // Moving frees the buffer, which assigning an empty string would keep.
+  std::string bytes = std::exchange(input_, {});
+  const std::size_t size = std::min<std::size_t>(bytes.size(), std::exchange(wanted_bytes_, 0));
+  if (size < bytes.size()) input_.assign(bytes, size);
   count_stall(now_ms);
-  finish_read({}, size);
+  on_input(bytes.data(), size);
 }
 
-void Transport::finish_read(error_code error, std::size_t size) {
-  if (reading_stopped_ || !read_wanted_) return;
-  const auto [accepted, rest_is_kept] = error ? Taken{size} : on_read(read_buffer_, size);
-  const bool is_refused = accepted < size && !rest_is_kept;
-  if (is_refused) reading_stopped_ = true;
-  if (rest_is_kept) unread_.insert(0, read_buffer_ + accepted, size - accepted);
-  if (shut_down_) return;
-  read_wanted_ = false;
-  if (read_handler_kept_) {
-    read_handler_(error, accepted);
-  } else {
-    // The handshake's handlers own the connection. One that stayed in it would keep it alive for ever.
-    const auto handler = std::exchange(read_handler_, nullptr);
-    handler(error, accepted);
-  }
-  if (is_refused && !shut_down_) on_input_refused();
-}
-
-/// To be called after each change of `paused_` or `held_bytes_`.
+/// To be called after each change of `paused_` or input_waits().
 void Transport::count_stall(MonotonicMs now_ms) {
   if (stalled_since_ms_ != 0) stalled_ms_ += now_ms - stalled_since_ms_;
-  stalled_since_ms_ = paused_ || held_bytes_ > 0 ? now_ms : 0;
+  stalled_since_ms_ = paused_ || input_waits() ? now_ms : 0;
 }
 
 MonotonicMs Transport::take_stalled_ms() {
@@ -309,7 +267,7 @@ bool Transport::input_is_complete() {
 
 bool Transport::has_unread_input() const {
   if (closed_ || reading_stopped_) return false;
-  if (held_bytes_ > 0 || !unread_.empty() || (tls_ && SSL_pending(tls_->ssl.get()) > 0)) return true;
+  if (!input_.empty() || (tls_ && SSL_pending(tls_->ssl.get()) > 0)) return true;
   pollfd readable{fd_, POLLIN, 0};
   return poll(&readable, 1, 0) > 0;
 }
@@ -318,15 +276,7 @@ void Transport::set_reading_paused(bool paused) {
   if (paused_ == paused) return;
   paused_ = paused;
   count_stall(monotonic_ms());
-  if (paused || closed_ || shut_down_ || reading_stopped_) return;
-  if (held_bytes_ > 0) {
-    // Posted: the caller may be in the middle of a callback of this connection.
-    asio::post(socket_->get_executor(), [this, keep = get_shared()] {
-      if (!paused_ && held_bytes_ > 0) on_received(monotonic_ms());
-    });
-  } else if (read_wanted_) {
-    start_read();
-  }
+  start_read();
 }
 
 // ---- writing --------------------------------------------------------------------------------------------------------
@@ -337,6 +287,12 @@ void Transport::end_writing() {
   if (input_complete_since_ms_ == 0) input_complete_since_ms_ = monotonic_ms();
   // The kernel keeps what it has received, answers later bytes with a reset, and wakes a write that waits for room.
   ::shutdown(fd_, SHUT_RDWR);
+}
+
+void Transport::write(const SharedBytes& bytes) {
+  const iovec part{const_cast<char*>(bytes->data()), bytes->size()};
+  const std::size_t sent = send_now(&part, 1);
+  if (sent < bytes->size()) finish(bytes, sent);
 }
 
 std::size_t Transport::send_now(const iovec* parts, std::size_t count) {
@@ -373,36 +329,27 @@ std::size_t Transport::send_plain(const iovec* parts, std::size_t count) {
   }
 }
 
-void Transport::finish(SharedBytes frame, std::size_t at) {
-  rest_ = std::move(frame);
+void Transport::finish(SharedBytes frames, std::size_t at) {
+  rest_ = std::move(frames);
   rest_at_ = at;
   wait_for_room();
 }
 
 void Transport::wait_for_room() {
   if (std::exchange(awaits_room_, true)) return;
-  socket_->async_wait(asio::ip::tcp::socket::wait_write, [this, keep = get_shared()](const asio::error_code& error) {
-    awaits_room_ = false;
-    if (error) return cancel_write(error);
-    alive_ms_ = monotonic_ms();
-    continue_write();
-  });
-}
-
-/// The socket is closing.
-void Transport::cancel_write(error_code error) {
-  rest_ = nullptr;
-  blocked_ = false;
-  if (buffers_ != nullptr) end_write(error);
+  socket_.async_wait(asio::ip::tcp::socket::wait_write,
+                     [this, keep = shared_from_this()](const asio::error_code& error) {
+                       awaits_room_ = false;
+                       if (error || shut_down_) return;
+                       alive_ms_ = monotonic_ms();
+                       // A write has ended when the socket has all of it: the connection may close then.
+                       if (send_blocked() && finish_rest() && !blocked_) on_written();
+                     });
 }
 
 /// False: not all is sent yet.
 bool Transport::finish_rest() {
-  if (shut_down_) {
-    rest_ = nullptr;
-    return true;
-  }
-  while (rest_at_ < rest_->size()) {
+  while (rest_ != nullptr && rest_at_ < rest_->size()) {
     const iovec part{const_cast<char*>(rest_->data()) + rest_at_, rest_->size() - rest_at_};
     const std::size_t sent = send_now(&part, 1);
     if (sent == 0) {
@@ -415,97 +362,37 @@ bool Transport::finish_rest() {
   return true;
 }
 
-void Transport::async_write(const char* buf, std::size_t len, websocketpp::transport::write_handler handler) {
-  single_ = websocketpp::transport::buffer(buf, len);
-  on_single_ = std::move(handler);
-  buffers_ = &single_;
-  buffers_count_ = 1;
-  buffers_at_ = byte_at_ = 0;
-  if (!rest_) continue_write();
-}
-
-void Transport::async_write(const std::vector<websocketpp::transport::buffer>& bufs,
-                            const websocketpp::transport::write_handler& handler) {
-  on_frames_ = &handler;
-  buffers_ = bufs.data();
-  buffers_count_ = bufs.size();
-  buffers_at_ = byte_at_ = 0;
-  if (!rest_) continue_write();
-}
-
-void Transport::continue_write() {
-  if (!send_blocked()) return;
-  if (rest_ != nullptr && !finish_rest()) return;
-  if (buffers_ == nullptr) return on_written();
-  std::array<iovec, kBuffersInOneWrite> parts;
-  while (buffers_at_ < buffers_count_) {
-    if (shut_down_) return end_write(make_error_code(websocketpp::transport::error::action_after_shutdown));
-    std::size_t count = 0;
-    for (std::size_t i = buffers_at_; i < buffers_count_ && count < parts.size(); ++i) {
-      const std::size_t skip = i == buffers_at_ ? byte_at_ : 0;
-      if (buffers_[i].len == skip) continue;
-      parts[count++] = iovec{const_cast<char*>(buffers_[i].buf) + skip, buffers_[i].len - skip};
-    }
-    if (count == 0) break;
-    const std::size_t sent = send_now(parts.data(), count);
-    if (sent == 0) return wait_for_room();
-    byte_at_ += sent;
-    while (buffers_at_ < buffers_count_ && byte_at_ >= buffers_[buffers_at_].len)
-      byte_at_ -= buffers_[buffers_at_++].len;
-  }
-  // A write has ended when the socket has all of it: the connection may close then.
-  if (!blocked_) end_write({});
-}
-
-void Transport::end_write(error_code error) {
-  buffers_ = nullptr;
-  buffers_count_ = 0;
-  if (on_single_) {
-    const auto handler = std::exchange(on_single_, nullptr);
-    handler(error);
-  } else {
-    (*on_frames_)(error);
-  }
-  on_written();
-}
-
 // ---- the end --------------------------------------------------------------------------------------------------------
 
-void Transport::async_shutdown(const websocketpp::transport::shutdown_handler& handler) {
-  const ptr keep = get_shared();
-  shut_down_ = true;
-  if (!read_handler_kept_) read_handler_ = nullptr;
+void Transport::shut_down(bool at_once) {
+  shut_down_ = reading_stopped_ = true;
+  rest_ = nullptr;
+  input_.clear();
+  input_.shrink_to_fit();
+  if (at_once || peer_gone_ || !wrote_ || closed_) return close_socket();
   asio::error_code ignored;
-  if (writing()) socket_->cancel(ignored);
-  if (abrupt_ || peer_gone_ || !wrote_) {
-    close_socket();
-  } else {
-    if (tls_ && !blocked_) SSL_shutdown(tls_->ssl.get());
-    socket_->shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
-    alive_ms_ = linger_since_ms_ = monotonic_ms();
-    paused_ = false;
-    held_bytes_ = 0;
-    start_read();
-  }
-  handler(error_code());
+  if (awaits_room_) socket_.cancel(ignored);
+  if (tls_ && !blocked_) SSL_shutdown(tls_->ssl.get());
+  socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  alive_ms_ = linger_since_ms_ = monotonic_ms();
+  if (!read_pending_) await_input();
 }
 
-void Transport::drop_read(const asio::error_code& error, std::size_t size) {
-  // Cancelling a write cancels the read as well. That is no sign that the peer has closed.
-  if (closed_ || (error && error != asio::error::operation_aborted)) return close_socket();
-  // The reader's buffer is too small for an upload. With MSG_TRUNC the kernel does not copy the bytes.
+void Transport::drop_input() {
+  // With MSG_TRUNC the kernel does not copy the bytes.
   std::array<char, kDroppedAtOnceBytes> unused;
-  const ssize_t more = ::recv(fd_, unused.data(), unused.size(), MSG_TRUNC | MSG_DONTWAIT);
-  linger_bytes_ += size + static_cast<std::size_t>(std::max<ssize_t>(more, 0));
+  const ssize_t got = socket_.read_now(unused.data(), unused.size(), MSG_TRUNC);
+  if (got < 0 && errno == EAGAIN) return await_input();
+  if (got <= 0) return close_socket();
+  linger_bytes_ += static_cast<std::uint32_t>(got);
   alive_ms_ = monotonic_ms();
-  if (linger_bytes_ > kLingerBytes + upload_bytes_) return close_socket();
-  start_read();
+  linger_bytes_ > kLingerBytes + upload_bytes_ ? close_socket() : await_input();
 }
 
 void Transport::linger_for_upload(std::size_t bytes) {
   // What is dropped is not decrypted, and the records of TLS make an upload longer.
   const std::size_t announced = std::min(bytes, kLingerUploadBytes);
-  upload_bytes_ = announced + (tls_ ? announced / 8 : 0);
+  upload_bytes_ = static_cast<std::uint32_t>(announced + (tls_ ? announced / 8 : 0));
 }
 
 MonotonicMs Transport::linger_until_ms() const {
@@ -522,12 +409,8 @@ void Transport::close_socket() {
 
 void Transport::finish_close() {
   asio::error_code ignored;
-  socket_->close(ignored);
-  asio::post(socket_->get_executor(), [this, keep = get_shared()] {
-    // The handler owns this connection.
-    if (tls_) tls_->on_ready = nullptr;
-    on_socket_closed();
-  });
+  socket_.close(ignored);
+  asio::post(socket_.get_executor(), [this, keep = shared_from_this()] { on_socket_closed(); });
 }
 
 }  // namespace inkmesh::server

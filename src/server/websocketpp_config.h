@@ -1,5 +1,5 @@
-// How websocketpp is set up: one thread, no locks, a small read buffer, no logging, and our own transport, messages,
-// connections and compression.
+// How websocketpp's processor of RFC 6455 is set up: our own messages, and compression that it only lets pass. Nothing else of the library
+// is used for connections.
 #pragma once
 
 #include <algorithm>
@@ -10,24 +10,18 @@
 #include <string_view>
 #include <utility>
 
-#include <websocketpp/concurrency/none.hpp>
-#include <websocketpp/config/core.hpp>
-#include <websocketpp/frame.hpp>
-#include <websocketpp/logger/stub.hpp>
-#include <websocketpp/server.hpp>
+#include <websocketpp/extensions/permessage_deflate/disabled.hpp>
+#include <websocketpp/http/request.hpp>
+#include <websocketpp/http/response.hpp>
+#include <websocketpp/processors/hybi13.hpp>
+#include <websocketpp/random/none.hpp>
 
-#include "base/clock.h"
 #include "base/websocket_frame.h"
 #include "inkmesh/types.h"
-#include "server/connection.h"
-#include "server/deflate.h"
-#include "server/http.h"
-#include "server/http_reader.h"
-#include "server/limits.h"
 
 namespace inkmesh::server {
 
-/// A message from a client, or a control frame that websocketpp sends.
+/// A message from a client, or a control frame that websocketpp makes.
 class Message {
  public:
   using ptr = std::shared_ptr<Message>;
@@ -39,13 +33,8 @@ class Message {
     payload_.reserve(std::min<std::size_t>(size, 2048));
   }
 
-  bool get_prepared() const {
-    return prepared_;
-  }
-  void set_prepared(bool value) {
-    prepared_ = value;
-  }
-  /// For websocketpp, which would unpack the payload of such a message. Connection does that.
+  void set_prepared(bool /*value*/) {}
+  /// For websocketpp, which would unpack the payload of such a message. WebSocketSession does that.
   bool get_compressed() const {
     return false;
   }
@@ -54,12 +43,6 @@ class Message {
   }
   bool is_compressed() const {
     return compressed_;
-  }
-  bool get_terminal() const {
-    return terminal_;
-  }
-  void set_terminal(bool value) {
-    terminal_ = value;
   }
   bool get_fin() const {
     return true;
@@ -86,12 +69,6 @@ class Message {
   std::string& get_raw_payload() {
     return payload_;
   }
-  void set_payload(const std::string& payload) {
-    payload_ = payload;
-  }
-  void append_payload(const std::string& payload) {
-    payload_ += payload;
-  }
   void append_payload(const void* payload, std::size_t size) {
     payload_.append(static_cast<const char*>(payload), size);
   }
@@ -112,101 +89,21 @@ class Message {
   std::string header_;
   std::string payload_;
   opcode opcode_ = websocketpp::frame::opcode::text;
-  bool prepared_ = false;
-  bool terminal_ = false;
   bool compressed_ = false;
   bool truncated_ = false;
 };
 
-/// Makes the messages of one connection. Nothing is kept for reuse.
-class MessageSource {
- public:
-  using ptr = std::shared_ptr<MessageSource>;
+/// Makes messages. Nothing is kept for reuse.
+struct MessageSource {
+  using ptr = const MessageSource*;
 
-  Message::ptr get_message() {
-    return std::make_shared<Message>();
-  }
-  /// With the opcode `continuation`, which websocketpp never asks for: the message that is arriving, or null. websocketpp has no other
-  /// access to it.
-  Message::ptr get_message(Message::opcode op, std::size_t size) {
-    if (op == Message::opcode::continuation) return arriving_.lock();
-    auto message = std::make_shared<Message>(op, size);
-    if (op == Message::opcode::binary) arriving_ = message;
-    return message;
-  }
-
- private:
-  std::weak_ptr<Message> arriving_;  // only binary messages are skipped
-};
-
-/// websocketpp requires this type and never uses it.
-class EndpointMessageSource {};
-
-}  // namespace inkmesh::server
-
-namespace websocketpp::processor {
-
-/// Only RFC 6455. websocketpp has no setting that turns off the drafts before it.
-template <>
-inline int get_websocket_version<inkmesh::server::HttpReader::Request>(inkmesh::server::HttpReader::Request& request) {
-  return request.get_header("Sec-WebSocket-Version") == "13" ? 13 : -1;
-}
-
-/// The node ignores the host name, so a malformed one is no error.
-template <>
-inline uri_ptr get_uri_from_host<inkmesh::server::HttpReader::Request>(inkmesh::server::HttpReader::Request& request,
-                                                                       std::string scheme) {
-  return lib::make_shared<uri>(scheme, "localhost", request.get_uri());
-}
-
-}  // namespace websocketpp::processor
-
-namespace inkmesh::server {
-
-/// The answer to a WebSocket handshake. Unless it is accepted, the connection closes.
-class ServerResponse : public websocketpp::http::parser::response {
- public:
-  using ptr = std::shared_ptr<ServerResponse>;
-
-  std::string raw() const {
-    const int status = get_status_code();
-    if (status == 101) {
-      std::string out = "HTTP/1.1 101 Switching Protocols\r\nDate: " + http_date(wall_s()) + "\r\n";
-      for (const auto& [name, value] : get_headers())
-        out.append(name).append(": ").append(value).append("\r\n");
-      out += "\r\n";
-      out.shrink_to_fit();  // websocketpp keeps it with the connection
-      return out;
-    }
-    // websocketpp refuses some handshakes by itself, without a reason.
-    const std::string unnamed = status == 400 ? "this is no WebSocket handshake of version 13" : reason_of(status);
-    HttpResponse refusal = http_error(status, get_body().empty() ? unnamed : get_body());
-    if (status == 400) refusal.headers.emplace_back("Sec-WebSocket-Version", "13");
-    return head_of(refusal, false) + refusal.body;
-  }
-};
-
-/// websocketpp's endpoint side of the transport policy. Shard accepts connections itself.
-class TransportEndpoint {
- public:
-  using transport_con_type = Connection;
-  using transport_con_ptr = std::shared_ptr<Connection>;
-
-  bool is_secure() const {
-    return false;
-  }
-
- protected:
-  template <typename Logger>
-  void init_logging(const Logger&, const Logger&) {}
-  websocketpp::lib::error_code init(const transport_con_ptr&) {
-    return {};
+  static Message::ptr get_message(Message::opcode op, std::size_t size) {
+    return std::make_shared<Message>(op, size);
   }
 };
 
 /// permessage-deflate, as far as websocketpp knows it: whether frames may have the bit that marks compressed messages.
-class CompressedBit : public websocketpp::extensions::permessage_deflate::disabled<
-                          websocketpp::config::core::permessage_deflate_config> {
+class CompressedBit : public websocketpp::extensions::permessage_deflate::disabled<CompressedBit> {
  public:
   void allow() {
     allowed_ = true;
@@ -219,28 +116,26 @@ class CompressedBit : public websocketpp::extensions::permessage_deflate::disabl
   bool allowed_ = false;
 };
 
-struct ServerConfig : websocketpp::config::core {
-  using type = ServerConfig;
-  using permessage_deflate_type = CompressedBit;
-  using concurrency_type = websocketpp::concurrency::none;
-  using response_type = ServerResponse;
+struct ServerConfig {
+  using request_type = websocketpp::http::parser::request;
+  using response_type = websocketpp::http::parser::response;
   using message_type = Message;
   using con_msg_manager_type = MessageSource;
-  using endpoint_msg_manager_type = EndpointMessageSource;
-  using elog_type = websocketpp::log::stub;
-  using alog_type = websocketpp::log::stub;
-  using transport_type = TransportEndpoint;
+  using permessage_deflate_type = CompressedBit;
+  /// Only clients need random numbers, for their masks.
+  using rng_type = websocketpp::random::none::int_generator<std::uint32_t>;
 
-  static const bool enable_multithreading = false;
-  static const long timeout_open_handshake = kHandshakeMs;
-  static const long timeout_close_handshake = kCloseHandshakeMs;
-  static const websocketpp::log::level elog_level = websocketpp::log::elevel::none;
-  static const websocketpp::log::level alog_level = websocketpp::log::alevel::none;
-  static const size_t connection_read_buffer_size = kReadBytes;
+  static const bool enable_extensions = false;  ///< accept_deflate() negotiates
   static const size_t max_message_size = kFrameBytesMax;
 };
 
-using WsServer = websocketpp::server<ServerConfig>;
+using Processor = websocketpp::processor::hybi13<ServerConfig>;
+
+inline Processor make_processor() {
+  static const MessageSource messages;
+  static ServerConfig::rng_type no_random_numbers;
+  return Processor(false, true, &messages, no_random_numbers);
+}
 
 /// Looks at eight bytes at a time.
 inline bool is_ascii(std::string_view text) {
@@ -258,16 +153,6 @@ inline bool is_ascii(std::string_view text) {
 }  // namespace inkmesh::server
 
 namespace websocketpp::processor {
-
-/// websocketpp would refuse a handshake whose offers it cannot read.
-template <>
-inline hybi13<inkmesh::server::ServerConfig>::err_str_pair hybi13<inkmesh::server::ServerConfig>::negotiate_extensions(
-    const request_type& request) {
-  std::string answer =
-      inkmesh::server::accept_deflate(request.get_header("Sec-WebSocket-Extensions"), request.get_header("User-Agent"));
-  if (!answer.empty()) m_permessage_deflate.allow();
-  return {lib::error_code(), std::move(answer)};
-}
 
 /// websocketpp would unmask and check one byte at a time. It unpacks nothing, see Message::get_compressed().
 template <>

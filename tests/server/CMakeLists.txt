@@ -27,6 +27,7 @@ inkmesh_test(test_server
     limits_test.cpp
     long_messages_test.cpp
     outbox_test.cpp
+    sessions_test.cpp
     sign_in_gate_test.cpp
     stop_test.cpp
     yjs_protocol_test.cpp
@@ -36,7 +37,7 @@ inkmesh_test(test_server
 target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
 
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:Backlog.*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:Backlog.*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Sessions.*:Stop.*:Tls.*)
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.

@@ -26,13 +26,6 @@ Verdict feed(FrameWalk& walk, const std::string& bytes, MonotonicMs now = 1'000)
   return walk.feed(bytes.data(), bytes.size(), now, limits());
 }
 
-FrameWalk opened() {
-  FrameWalk walk;
-  const std::string request = test::upgrade_request();
-  EXPECT_EQ(feed(walk, request), Verdict::fine);
-  return walk;
-}
-
 std::string repeated(const std::string& one, int times) {
   std::string out;
   for (int i = 0; i < times; ++i)
@@ -42,7 +35,7 @@ std::string repeated(const std::string& one, int times) {
 
 TEST(FrameWalk, CountsMessagesOfEveryLengthForm) {
   for (const std::size_t size : {0U, 1U, 125U, 126U, 65'535U, 65'536U}) {
-    FrameWalk walk = opened();
+    FrameWalk walk;
     const std::string message = client_frame(kFin | kText, std::string(size, 'x'));
     EXPECT_EQ(feed(walk, repeated(message, 10)), Verdict::fine) << size;
     EXPECT_EQ(walk.unfinished_since_ms(), 0U) << size;
@@ -51,8 +44,8 @@ TEST(FrameWalk, CountsMessagesOfEveryLengthForm) {
 }
 
 TEST(FrameWalk, TheResultDoesNotDependOnHowTheBytesAreSplit) {
-  const std::string bytes = test::upgrade_request() + repeated(client_frame(kFin | kText, std::string(200, 'x')), 10) +
-                            client_frame(kFin | kText, "");
+  const std::string bytes =
+      repeated(client_frame(kFin | kText, std::string(200, 'x')), 10) + client_frame(kFin | kText, "");
   for (std::size_t step = 1; step < 40; ++step) {
     FrameWalk walk;
     Verdict last = Verdict::fine;
@@ -65,20 +58,20 @@ TEST(FrameWalk, TheResultDoesNotDependOnHowTheBytesAreSplit) {
 }
 
 TEST(FrameWalk, ReadingMayResumeOnceTheRateAllows) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   EXPECT_EQ(feed(walk, repeated(client_frame(kFin | kText, "x"), 11)), Verdict::slow_down);
   EXPECT_FALSE(walk.may_go_on(1'050, limits()));
   EXPECT_TRUE(walk.may_go_on(1'100, limits()));
 }
 
 TEST(FrameWalk, PingsOverTheRateAreAbuse) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   EXPECT_EQ(feed(walk, repeated(client_frame(kFin | kPing, ""), 20)), Verdict::fine);
   EXPECT_EQ(feed(walk, client_frame(kFin | kPing, "")), Verdict::abuse);
 }
 
 TEST(FrameWalk, PingsBetweenFragmentsDoNotEndTheMessage) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   const std::string bytes = client_frame(kText, "a") + client_frame(kFin | kPing, "p") + client_frame(kFin, "b");
   for (int i = 0; i < 5; ++i)
     EXPECT_EQ(feed(walk, bytes), Verdict::fine);
@@ -86,13 +79,13 @@ TEST(FrameWalk, PingsBetweenFragmentsDoNotEndTheMessage) {
 }
 
 TEST(FrameWalk, AMessageInTooManyFragmentsIsAbuse) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   EXPECT_EQ(feed(walk, client_frame(kText, "") + repeated(client_frame(0, ""), 4)), Verdict::fine);
   EXPECT_EQ(feed(walk, client_frame(0, "")), Verdict::abuse);
 }
 
 TEST(FrameWalk, LongFragmentsAreNoFlood) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   const std::string part(4'096, 'x');
   const std::string message = client_frame(kText, part) + repeated(client_frame(0, part), 4) + client_frame(kFin, "");
   EXPECT_EQ(feed(walk, repeated(message, 10)), Verdict::fine);
@@ -100,7 +93,7 @@ TEST(FrameWalk, LongFragmentsAreNoFlood) {
 }
 
 TEST(FrameWalk, ReportsSinceWhenAMessageIsIncomplete) {
-  FrameWalk walk = opened();
+  FrameWalk walk;
   feed(walk, client_frame(kText, "a"), 2'000);
   feed(walk, client_frame(0, "b"), 3'000);
   EXPECT_EQ(walk.unfinished_since_ms(), 2'000U);
@@ -115,18 +108,9 @@ TEST(FrameWalk, ALengthThatIsNotInItsShortestFormIsBroken) {
   const std::string as16("\x81\xFE\x00\x7D", 4);
   const std::string as64("\x81\xFF\x00\x00\x00\x00\x00\x00\xFF\xFF", 10);
   for (const std::string& header : {as16, as64}) {
-    FrameWalk walk = opened();
+    FrameWalk walk;
     EXPECT_EQ(feed(walk, header + "mask"), Verdict::broken);
   }
-}
-
-TEST(FrameWalk, FramesBeginAfterTheRequestsBlankLine) {
-  FrameWalk walk;
-  // The request has single line ends, and bytes that look like frames.
-  EXPECT_EQ(feed(walk, "GET / HTTP/1.1\r\nX: \r\r\nY: \n\n" + repeated(client_frame(kFin | kPing, ""), 30)),
-            Verdict::fine);
-  EXPECT_EQ(feed(walk, "\r\n\r\n" + repeated(client_frame(kFin | kPing, ""), 20)), Verdict::fine);
-  EXPECT_EQ(feed(walk, client_frame(kFin | kPing, "")), Verdict::abuse);
 }
 
 }  // namespace

@@ -1,0 +1,96 @@
+// The HTTP requests of a connection, one after the other: reading them, waiting for the node, and sending the answers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/byte_shares.h"
+#include "server/http.h"
+#include "server/http_reader.h"
+#include "server/session.h"
+
+namespace inkmesh::server {
+
+class Connection;
+class Shard;
+struct FollowEvents;
+
+class HttpSession final : public Session {
+ public:
+  /// The time for the first request's head counts from now.
+  explicit HttpSession(Connection& connection);
+
+  /// Reads the first request.
+  void start();
+  /// It has had answers to requests, and the client sends none now.
+  bool is_idle() const {
+    return has_answered_ && reader_.idle();
+  }
+
+  /// Instead of answer(), see Server::follow().
+  void follow(FollowEvents&& request);
+  /// Sends the answer to the present request, as it is.
+  void respond(HttpResponse&& response);
+
+  // For an EventSession that answers the present request.
+
+  bool is_head_only() const {
+    return is_head_only_;
+  }
+  bool takes_chunks() const;
+  /// When the request gets a 503 unless the node has answered.
+  MonotonicMs answer_due_ms() const;
+  /// `is_endless`: no request can follow.
+  std::string head_of_stream(HttpResponse response, BodyEnd end, bool is_endless);
+  /// The head and the body are sent, up to `rest`. Null: nothing is missing.
+  void end_stream(const SharedBytes& rest);
+
+  void on_input(char* data, std::size_t size) override;
+  void on_written() override;
+  void check_deadlines(MonotonicMs now_ms) override;
+  void answer(HttpResponse&& response) override;
+  void on_end() override;
+
+ private:
+  enum class Phase : std::uint8_t {
+    unstarted,  ///< the connection is still busy with the PROXY protocol or TLS
+    head,       ///< the head of a request is not complete
+    body,       ///< its body is not complete
+    waiting,    ///< for the node's answer
+    answering,  ///< the answer is being sent
+  };
+
+  Shard& shard() const;
+  void set_phase(Phase phase);
+  MonotonicMs due_ms() const;
+  void discount_stall();
+
+  void read_request();
+  void continue_request();
+  std::optional<HttpResponse> begin_request();
+  void upgrade();
+  void ask_node();
+  void answer_for_late_node();
+
+  void hold_answer(HttpResponse& response);
+  void release_answer();
+  ByteShares& answer_shares(std::size_t bytes) const;
+  void send_answer(const SharedBytes& bytes);
+  void await_next_request();
+
+  Connection& connection_;
+  HttpReader reader_;
+  HttpRequest asked_;             // the node's part of the request. It gets its body when that is complete
+  SharedBytes long_body_;         // of the answer, until its head is sent
+  std::size_t answer_bytes_ = 0;  // that hold_answer() has counted
+  MonotonicMs phase_since_ms_;
+  MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
+  Phase phase_ = Phase::unstarted;
+  bool is_head_only_ = false;
+  bool keep_ = false;  // another request may follow
+  bool has_answered_ = false;
+};
+
+}  // namespace inkmesh::server
