@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -153,7 +154,7 @@ class Subscriptions : Basics {
   struct ClientQueue : FairQueue::Member {
     explicit ClientQueue(Client& of) : client(of) {}
     Client& client;
-    std::deque<Item> items;
+    std::list<Item> items;  ///< mostly empty, and an empty std::deque takes half a KiB
   };
   /// A connection that has subscribed to channels.
   struct Client {
