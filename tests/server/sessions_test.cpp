@@ -1,5 +1,6 @@
 // What one socket goes through: HTTP requests, then a WebSocket with its control frames, then the end.
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <random>
 #include <string>
@@ -73,6 +74,17 @@ TEST_F(Sessions, ACloseFrameIsAnsweredByItsContent) {
     one.open().send_raw(frame + client_frame(kFin | kPing, "too late"));
     EXPECT_EQ(one.read_close(), code);
     EXPECT_EQ(one.read_all(), "");
+  }
+}
+
+TEST_F(Sessions, ACloseFrameIsAnsweredIfTheEndOfTheStreamFollowsAtOnce) {
+  start();
+  for (int i = 0; i < 200; ++i) {
+    RawClient one = client();
+    one.open().send_raw(client_frame(kFin | kText, kJsonPing) + close_frame(1000));
+    ASSERT_EQ(shutdown(one.fd(), SHUT_WR), 0);
+    expect_frame(one, kText, kJsonPong);
+    ASSERT_EQ(one.read_close(), 1000U);
   }
 }
 
