@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 import { ESBUILD_TARGETS, OLDEST, lowerStyles } from './browsers.mjs';
 import { embed, WHOLE } from './embed.mjs';
 import { addReleased } from './keep_release.mjs';
-import { licensesOf } from './licenses.mjs';
+import { licensesOf, subsettingLicenses } from './licenses.mjs';
 import { PACKAGE_NAMES, pack } from './pack.mjs';
 import { bundlePdfjs, pdfjsLicenses } from './pdfjs.mjs';
 import { withPolicy } from './policy.mjs';
@@ -247,7 +247,7 @@ async function bundle(folder) {
   for (const [name, target] of Object.entries(PAGES)) bundled.push(...(await bundlePage(name, target, folder)));
   for (const part of ['', WHOLE]) await cp(path.join(folder, part, PAGES.board), path.join(folder, part, ENCRYPTED));
   const fonts = await readFile(path.join(here, 'board/fonts_license.txt'), 'utf8');
-  const licenses = await licensesOf(bundled, here, await pdfjsLicenses());
+  const licenses = await licensesOf(bundled, here, [...(await pdfjsLicenses()), ...(await subsettingLicenses(here))]);
   await writeFile(path.join(folder, 'licenses.txt'), `${licenses}\n\n${fonts}`);
   await mkdir(path.join(folder, pdfjs.folder));
   for (const [name, bytes] of pdfjs.files) await writeFile(path.join(folder, pdfjs.folder, name), bytes);
