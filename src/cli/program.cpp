@@ -20,6 +20,7 @@
 #include "base/journal.h"
 #include "base/text.h"
 #include "cli/admin/no_listener.h"
+#include "cli/common/archive.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_url.h"
@@ -565,7 +566,7 @@ int run_program(int argc, char** argv) {
   // Commands that are added later would inherit the footer.
   program.footer(kFooter);
 
-  // `inkmesh dev` starts nodes through /proc/self/exe; without a name, ps would show them as "exe".
+  // Without a name, ps would show the nodes of `inkmesh dev` as "exe", and the archive's program as its loader.
   ::prctl(PR_SET_NAME, "inkmesh");
   const std::vector<std::string> words = words_of(argc, argv);
   try {
@@ -584,7 +585,11 @@ int run_program(int argc, char** argv) {
     }
     return kUsage;
   }
-  return run_safely(chosen, words);
+  const auto adapt_and_run = [&chosen] {
+    adapt_to_archive();
+    return chosen();
+  };
+  return run_safely(adapt_and_run, words);
 }
 
 }  // namespace inkmesh::cli

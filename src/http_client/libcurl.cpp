@@ -8,7 +8,7 @@
 namespace inkmesh::http_client {
 namespace {
 
-/// deploy/container-files and cmake/InkmeshPackage.cmake name it, too.
+/// deploy/container-files, deploy/release/archive and cmake/InkmeshPackage.cmake name it, too.
 constexpr const char* kLibrary = "libcurl.so.4";
 
 [[noreturn]] void refuse_library(const std::string& reason) {

@@ -31,6 +31,18 @@ struct Authorities {
   std::string advice = "SSL_CERT_FILE can name a file with more authorities";
 };
 
+/// OpenSSL knows the place on the system for which it was built, but the portable archive brings it to other systems.
+void load_system_authorities(X509_STORE* store) {
+  for (const char* file : {X509_get_default_cert_file(),
+                           "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Alpine, Arch, NixOS
+                           "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora, RHEL
+                           "/etc/pki/tls/certs/ca-bundle.crt",                   // their relatives
+                           "/etc/ssl/ca-bundle.pem",                             // SUSE
+                           "/etc/ssl/cert.pem"}) {
+    if (X509_STORE_load_file(store, file) == 1) return;
+  }
+}
+
 Authorities load_authorities() {
   const access::OwnErrors none_left;
   Authorities found{X509_STORE_new()};
@@ -45,7 +57,7 @@ Authorities load_authorities() {
     found.advice = std::string(variable) + " must name a file with certificates in PEM: " + access::openssl_error();
   };
   if (value_of("CURL_CA_BUNDLE") != value_of("SSL_CERT_FILE")) load("CURL_CA_BUNDLE");
-  if (value_of("SSL_CERT_FILE").empty()) X509_STORE_load_file(found.store, X509_get_default_cert_file());
+  if (value_of("SSL_CERT_FILE").empty()) load_system_authorities(found.store);
   load("SSL_CERT_FILE");
   const std::string folders = value_of("SSL_CERT_DIR");
   X509_STORE_load_path(found.store, folders.empty() ? X509_get_default_cert_dir() : folders.c_str());

@@ -30,6 +30,7 @@
 #include "base/descriptor.h"
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "cli/common/archive.h"
 #include "cli/common/node_client.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
@@ -71,7 +72,7 @@ bool is_free(const Address& address) {
 constexpr int kExecFailed = 127;
 
 /// Runs between fork and exec, where only async-signal-safe functions are allowed.
-[[noreturn]] void become(char* const* arguments, int log_fd, pid_t parent) {
+[[noreturn]] void become(const char* program, char* const* arguments, int log_fd, pid_t parent) {
   // If the parent has ended already, the signal would never come.
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != parent) ::_exit(kExecFailed);
   ::setpgid(0, 0);
@@ -88,7 +89,7 @@ constexpr int kExecFailed = 127;
   }
   // A node must not hold what this process listens on.
   ::close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
-  ::execv("/proc/self/exe", arguments);
+  ::execv(program, arguments);
   ::_exit(kExecFailed);
 }
 
@@ -113,7 +114,7 @@ std::vector<std::string> node_arguments(const std::string& config_path, const No
 
 std::string shell_command(const std::vector<std::string>& arguments) {
   std::error_code error;
-  const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
+  const std::string program = std::filesystem::canonical(own_program(), error).string();
   std::string line;
   const auto add = [&line](const std::string& word) {
     if (!line.empty()) line += ' ';
@@ -165,8 +166,9 @@ ChildProcess::ChildProcess(const std::vector<std::string>& arguments, const std:
   const Descriptor log(::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!log) throw std::runtime_error(log_path + ": " + std::strerror(errno));
   const pid_t parent = ::getpid();
+  const char* const program = own_program();
   pid_ = ::fork();
-  if (pid_ == 0) become(argv.data(), log.get(), parent);
+  if (pid_ == 0) become(program, argv.data(), log.get(), parent);
   if (pid_ < 0) throw std::runtime_error(std::string("cannot start a process: ") + std::strerror(errno));
 }
 
