@@ -12,6 +12,8 @@ set(kubernetes inkmesh.yaml cluster.template configure backup.yaml restore.yaml 
 list(TRANSFORM kubernetes PREPEND ${deploy}/kubernetes/)
 install(FILES ${kubernetes} DESTINATION share/doc/inkmesh/examples/kubernetes)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/inkmesh RENAME copyright)
+install(CODE "set(INKMESH_BUILD [[${CMAKE_BINARY_DIR}]])")
+install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_notices.cmake)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION share/doc/inkmesh)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_docs.cmake)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_service.cmake)
@@ -19,7 +21,7 @@ install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_service.cmake)
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME inkmesh)
 set(CPACK_PACKAGE_VENDOR "the inkmesh authors")
-set(CPACK_PACKAGE_CONTACT "the inkmesh authors <inkmesh@example.org>")
+set(CPACK_PACKAGE_CONTACT "the inkmesh authors")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "WebSocket cluster for collaborative drawing")
 set(CPACK_PACKAGE_DESCRIPTION
   "People draw together on any number of equal servers, without a message\nbroker or a database server.")
@@ -33,6 +35,10 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+if(CMAKE_SYSROOT)
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS
+    ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE} ${CMAKE_SYSROOT}/lib/${CMAKE_LIBRARY_ARCHITECTURE})
+endif()
 # The program loads libcurl at its first use, so dpkg-shlibdeps does not find it.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
   "libcurl4 (>= 7.84), systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")

@@ -11,13 +11,6 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
                       "Unset CXX, and remove ${CMAKE_BINARY_DIR}.")
 endif()
 
-# Debian's hardening flags: `dpkg-buildflags` with hardening=+all. Its compilers make position-independent programs by default.
-target_compile_definitions(inkmesh_common INTERFACE _FORTIFY_SOURCE=2)
-target_compile_options(inkmesh_common INTERFACE -fstack-protector-strong -Werror=format-security)
-target_link_options(inkmesh_common INTERFACE LINKER:-z,relro,-z,now)
-# glibc fortifies only optimized code, and warns otherwise.
-set_property(SOURCE src/cli/program.cpp TARGET_DIRECTORY inkmesh_cli APPEND PROPERTY COMPILE_OPTIONS -U_FORTIFY_SOURCE)
-
 # What decides which functions and branches there are must be the same in both stages.
 set(options -include ${CMAKE_SOURCE_DIR}/cmake/instantiate_strings.h)
 if(INKMESH_PROFILE STREQUAL generate)

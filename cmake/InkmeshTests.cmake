@@ -28,7 +28,7 @@ target_include_directories(inkmesh_test_code INTERFACE ${CMAKE_SOURCE_DIR}/tests
 target_compile_options(inkmesh_test_code INTERFACE ${INKMESH_NOT_OPTIMIZED})
 target_link_libraries(inkmesh_test_code INTERFACE inkmesh_common)
 find_program(LLD ld.lld)
-if(LLD)
+if(LLD AND NOT CMAKE_CROSSCOMPILING)
   target_link_options(inkmesh_test_code INTERFACE -fuse-ld=lld)
 endif()
 

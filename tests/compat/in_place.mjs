@@ -27,7 +27,7 @@ export async function fileIdOf(node) {
 export async function buildLibrary(cluster, name) {
   const library = path.join(cluster.folder, `${name}.so`);
   if (existsSync(library)) return library;
-  const { code, stderr } = await run('cc', ['-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, fileURLToPath(new URL(`${name}.c`, import.meta.url))]);
+  const { code, stderr } = await run(process.env.INKMESH_TEST_CC ?? 'cc', ['-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, fileURLToPath(new URL(`${name}.c`, import.meta.url))]);
   assert.equal(code, 0, stderr);
   return library;
 }

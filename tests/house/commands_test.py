@@ -45,6 +45,7 @@ class Scripts(unittest.TestCase):
     def test_each_refuses_what_it_does_not_know(self) -> None:
         for line in (*(f'{name} --bogus' for name in SCRIPTS), 'build -v', 'build release --bogus', 'demo --nodes 5 --node=3',
                      'format --check --bogus', 'format README.md', 'install --build --bogus', 'lint absent.py', 'package deb',
+                     'release riscv64', 'release arm64 --fresh=yes', 'install --list-libraries cmake',
                      'test --quick --bogus', 'test --quick --soak', 'test --preset', 'test -R Cursor --verbos', 'test quick',
                      'test -L', 'test -R -j2', 'test --tests-regex=', 'test -L stoer', 'test -L foreach', 'test -L e2e_stoer'):
             with self.subTest(line):

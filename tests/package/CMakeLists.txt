@@ -20,6 +20,9 @@ inkmesh_js_test(package.apply apply.test.mjs LONG LABELS package e2e FIXTURES de
 inkmesh_js_test(package.container container.test.mjs LABELS package e2e)
 inkmesh_js_test(package.compose_files compose_files.test.mjs LABELS package e2e FIXTURES e2e_packages)
 inkmesh_js_test(package.docs docs.test.mjs LABELS package e2e)
+inkmesh_js_test(package.licenses licenses.test.mjs LABELS package e2e)
+inkmesh_js_test(package.archive archive.test.mjs LABELS package e2e)
+# scripts/release runs archive_service.test.mjs and architectures.test.mjs, which need its files.
 
 if(NOT INKMESH_TOOL_TESTS)
   return()

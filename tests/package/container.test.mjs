@@ -1,6 +1,6 @@
 // The image of deploy/Containerfile: in a container where podman can run one, and in any case as the root folder of a process.
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -67,6 +67,11 @@ it('runs in a container', async (test) => {
     await container.exited;
   }
   return undefined;
+});
+
+it('has the licenses of the program and of its libraries', async () => {
+  const copyright = await readFile(path.join(folder, 'files/root/usr/share/doc/inkmesh/copyright'), 'utf8');
+  for (const source of ['websocketpp', 'glibc', 'curl', 'ca-certificates']) assert.ok(copyright.includes(`, from ${source} `), source);
 });
 
 it('has every file that the program needs, and the node runs without root', async () => {

@@ -13,8 +13,11 @@ const SKIPPED = 77;
 const SCRIPT_MS = 180_000;
 
 export class Machine {
-  /** The copy has the packages of packages.mjs in /srv. Ends the process with exit code 77 where namespaces and mounts are not allowed. */
-  static async boot() {
+  /**
+   * Ends the process with exit code 77 where namespaces and mounts are not allowed.
+   * `withPackages`: the copy has the packages of packages.mjs in /srv.
+   */
+  static async boot({ withPackages = true } = {}) {
     const machine = new Machine();
     machine.started = 0;
     machine.folder = await mkdtemp(path.join(tmpdir(), 'inkmesh-package-'));
@@ -34,7 +37,7 @@ export class Machine {
     await machine.inside('rm -f /var/lib/man-db/auto-update');
     // apt would read the lists of all packages of Debian.
     await machine.inside('rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*');
-    await machine.sh(`cp -r '${packagesFolder}'/* .`);
+    if (withPackages) await machine.sh(`cp -r '${packagesFolder}'/* .`);
     return machine;
   }
 
