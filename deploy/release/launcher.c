@@ -11,7 +11,8 @@ enum { kCannotRun = 127 };
 
 static _Noreturn void fail(const char* what, const char* file) {
   fprintf(stderr,
-          "inkmesh: cannot %s %s: %s. Keep the archive's folders bin and lib together, on a file system that allows programs. "
+          "inkmesh: cannot %s %s: %s. Keep the archive's folders bin and lib together, on a file system that allows "
+          "programs. "
           "To call inkmesh from another folder, make a symbolic link to bin/inkmesh.\n",
           what, file, strerror(errno));
   exit(kCannotRun);
@@ -28,7 +29,8 @@ static char* in_library_folder(const char* self, const char* name) {
 }
 
 int main(int argc, char** argv) {
-  const char* const called = (const char*)getauxval(AT_EXECFN);  // NOLINT(performance-no-int-to-ptr): the kernel passes a pointer
+  const char* const called =
+      (const char*)getauxval(AT_EXECFN);  // NOLINT(performance-no-int-to-ptr): the kernel passes a pointer
   const char* const self = realpath(called, NULL);
   if (self == NULL) fail("find", called);
   char* const loader = in_library_folder(self, "ld.so");
@@ -36,7 +38,7 @@ int main(int argc, char** argv) {
   char* const words[] = {loader, "--inhibit-cache", "--library-path", "$ORIGIN", in_library_folder(self, "inkmesh")};
   const size_t count = sizeof words / sizeof *words;
 
-  char** const arguments = calloc(count + (size_t)argc + 1, sizeof(char*));
+  char** const arguments = (char**)calloc(count + (size_t)argc + 1, sizeof(char*));
   if (arguments == NULL || setenv("INKMESH_LAUNCHER", self, 1) != 0) fail("run", loader);
   for (size_t i = 0; i < count; ++i)
     arguments[i] = words[i];
