@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/turn_pause.h"
 #include "common/net.h"
 #include "common/websocket.h"
 
@@ -25,12 +26,6 @@ constexpr std::size_t kRead = std::size_t{256} * 1024;
 constexpr std::size_t kLargest = std::size_t{128} * 1024;
 constexpr int kTurnMs = 100;  // interval of attempts to reconnect to peers
 constexpr std::size_t kPeerHeader = 6;
-
-// The pauses between turns, as in src/node/loop.cpp.
-constexpr std::uint64_t kTurnUsMin = 250;
-constexpr std::uint64_t kTurnUsMax = 4'000;
-constexpr std::uint64_t kLongTurnUs = 500;
-constexpr std::size_t kLargeAudience = 16;
 
 // Between peers and in the log: the length of channel and data (4 bytes), of the channel (1), the sender (1), the channel, the data.
 // A record without a channel is a confirmation. Its data is the number of the receiver's strokes that the sender has flushed.
@@ -154,9 +149,7 @@ void FloorServer::run() {
 
 void FloorServer::delay_turn() {
   std::this_thread::sleep_for(std::chrono::microseconds(pace_.wait_us(monotonic_us())));
-  const bool was_large = std::exchange(audience_max_, 0) >= kLargeAudience && turn_us_ >= kLongTurnUs;
-  const std::uint64_t now_us = monotonic_us();
-  pace_.begin(now_us, pace_.pause_us(now_us, was_large ? kTurnUsMax : kTurnUsMin, kTurnUsMax));
+  begin_turn(pace_, monotonic_us(), turn_us_, std::exchange(audience_max_, 0));
 }
 
 void FloorServer::serve(Link& link, std::uint32_t events) {

@@ -15,7 +15,7 @@ PAGES = (Path("README.md"), Path("docs/reference/performance.md"))
 IMAGES = Path("docs/images")
 MARKED = re.compile(r"(<!-- bench:([\w-]+) -->\n).*?(<!-- /bench -->)", re.S)
 
-DRAWINGS = {"mesh-100": 100, "mesh": 300, "mesh-600": 600, "mesh-1000": 1000}  # by part
+DRAWINGS = {"mesh-100": 100, "mesh": 300, "mesh-600": 600, "mesh-800": 800, "mesh-1000": 1000, "mesh-1400": 1400}  # by part
 PEOPLE, RATE, NODES = 3, 5, 3  # of these parts: people in a drawing, strokes a second of each, and nodes
 SSD_ENDURANCE_TB = 600
 TB_A_DAY = 1024 * 86_400 / 1e12  # at 1 KiB/s
@@ -174,7 +174,7 @@ def _chart(results: Results, column: Column) -> str | None:
 
 def _loads(results: Results) -> str:
     rows = [Row((f"{drawings:,}", NAMES[name]), part, name) for part, drawings in DRAWINGS.items() if part != "mesh"
-            for name in ("inkmesh", "nats")]
+            for name in ("inkmesh", "durable-floor", "nats") if name != "durable-floor" or results.of(part, name)]
     charts = [f"![{column.title} by the number of drawings](../images/{_chart_file(column).name})"
               for column in (CPU, MEDIAN) if _chart(results, column)]
     return "\n\n".join([_table(results, ("drawings", "server"), (CPU, MEDIAN, P99), rows), *charts])
@@ -219,8 +219,9 @@ BLOCKS: dict[str, Callable[[Results], str]] = {
     "documents": _documents,
     "sizing": _sizing,
     "memory": lambda results: _table(
-        results, ("server",), (Column("memory per connection", "bytes_per_connection", "kB", lambda size: size / 1000),),
-        _servers("idle-open", *_READERS)),
+        results, ("server", "open drawings"), (Column("memory per connection", "bytes_per_connection", "kB", lambda size: size / 1000),),
+        [*(Row((NAMES[name], "none"), "idle", name) for name in ("inkmesh", "bun")),
+         *(Row((NAMES[name], "one"), "idle-open", name) for name in _READERS)]),
     "store": lambda results: _reported(results, "store_size", ("content", "size, relative to the data"), "used pages to data: "),
     "full-speed": lambda results: _table(
         results, ("server",), (Column("deliveries a second", "deliveries_per_s"), CPU), _servers("mesh-closed", "inkmesh", "nats")),

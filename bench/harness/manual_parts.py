@@ -50,12 +50,16 @@ PARTS = (
     # At full speed, the log fills and causes a checkpoint long before 5 s are over.
     Part("mesh-closed", _each(10, "inkmesh", "nats"), seconds=5),
     Part("mesh-50", _each(10, "socketio-inkmesh", "socketio")),
-    Part("mesh-600", _each(3, "inkmesh", "nats")),
+    Part("mesh-600", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),
+    Part("mesh-800", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),
     Part("mesh-1000", _each(3, "inkmesh", "nats")),
+    # The log's segments grow during the warm-up.
+    Part("mesh-1400", _each(3, "inkmesh", "durable-floor", "nats"), seconds=12, warm=5),
     Part("fifty_nodes", seconds=0, warm=0, other_s=150),
     Part("large_removal", seconds=0, warm=0, other_s=360),
     Part("fanout", _each(1, "inkmesh", "inkmesh-streams", "bun", "nats", "ws-redis")),
-    Part("idle-open", _each(1, "inkmesh", "inkmesh-streams", "bun", "nats", "ws-redis"), seconds=1, warm=0, other_s=4),
+    Part("idle", _each(10, "inkmesh", "bun"), seconds=1, warm=0, other_s=3),
+    Part("idle-open", {**_each(10, "inkmesh", "bun"), **_each(1, "inkmesh-streams", "nats", "ws-redis")}, seconds=1, warm=0, other_s=4),
     Part("ingest", _each(3, "inkmesh"), seconds=5),
     Part("catchup-100k", seconds=0, warm=0, other_s=12),
     Part(COUNTS, warm=0, other_s=28),
@@ -77,11 +81,15 @@ class Goal:
 
 
 GOALS = (
-    *(Goal(part, "cpu_us_per_delivery", "nats", 1) for part in ("mesh-100", "mesh", "mesh-600", "mesh-1000")),
+    *(Goal(part, "cpu_us_per_delivery", "nats", 1) for part in ("mesh-100", "mesh", "mesh-600", "mesh-800", "mesh-1000")),
     Goal("mesh-closed", "cpu_us_per_delivery", "nats", 1.2),
     Goal("mesh", "cpu_us_per_delivery", "durable-floor", 1.5),
     Goal("mesh", "latency_p50", "durable-floor", 1.5),
     Goal("mesh", "latency_p99", "durable-floor", 1.7),
+    Goal("mesh-600", "latency_p99", "durable-floor", 2.5),
+    Goal("mesh-800", "latency_p50", "durable-floor", 5),
+    Goal("idle", "bytes_per_connection", None, 3_200),
+    Goal("idle-open", "bytes_per_connection", None, 5_000),
     Goal("mesh-50", "latency_p50", "socketio", 2.5, "socketio-inkmesh"),
     Goal(COUNTS, "allocations", None, 40),
     Goal(COUNTS, "lookups by name", None, 124),

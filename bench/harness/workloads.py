@@ -82,7 +82,7 @@ WORKLOADS = [
              plots=("cpu_us_per_delivery", "latency", "written_to_data"), seconds=40, warm=5),
     *(Workload(f"mesh-{drawings}", f"The same with {drawings:,} drawings", ["mesh", "--drawings", str(drawings), "--rate", "5"],
                nodes=3, servers_cpus="free", series=((LOAD, drawings),), short=False, seconds=40, warm=5)
-      for drawings in (100, 600, 800, 1000)),
+      for drawings in (100, 600, 800, 1000, 1400)),
     # Socket.IO overloads two cores with more drawings. The compilers of Node.js need the long warm-up.
     Workload("mesh-50", "The same with 50 drawings", ["mesh", "--drawings", "50", "--rate", "5"], nodes=3, servers_cpus="free",
              short=False, seconds=10, warm=5),

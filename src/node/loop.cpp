@@ -15,6 +15,7 @@
 #include "base/cluster_config.h"
 #include "base/invariant.h"
 #include "base/timer_scale.h"
+#include "base/turn_pause.h"
 #include "node/node.h"
 #include "node/process/logging.h"
 #include "node/process/memory.h"
@@ -38,13 +39,6 @@ constexpr MonotonicMs kStopWaitMs = 500;
 constexpr MonotonicMs kStopCheckMs = 5;
 /// How soon the loop notices that the store has caught up. Throttled clients wait for that.
 constexpr MonotonicMs kBacklogCheckMs = 2;
-/// Under load, turns start at least so far apart (see Pace). Events that arrive in between share a turn, so that other threads are
-/// woken less often. After a turn of kLongTurnUs that sent to a large audience, the pause is the longest, so that the audience's next strokes
-/// share their writes. A long turn alone is no reason: the pause would make the next turn long, too, and never end.
-constexpr std::uint64_t kTurnUsMin = 250;
-constexpr std::uint64_t kTurnUsMax = 4'000;
-constexpr std::uint64_t kLongTurnUs = 500;
-constexpr std::size_t kLargeAudience = 16;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
@@ -85,9 +79,7 @@ void Loop::delay_turn() {
     std::this_thread::sleep_for(microseconds(wait));
     now_us = monotonic_us();
   }
-  const std::uint64_t shortest_us =
-      turn_us_ >= kLongTurnUs && audience_max_ >= kLargeAudience ? kTurnUsMax : kTurnUsMin;
-  pace_.begin(now_us, pace_.pause_us(now_us, shortest_us, kTurnUsMax));
+  begin_turn(pace_, now_us, turn_us_, audience_max_);
 }
 
 bool Loop::events_wait() const {
@@ -221,6 +213,7 @@ void Loop::check_memory() {
   }
   const std::uint64_t free_bytes = subscribers_max - std::min(subscribers_max, used);
   parts_.server.set_free_memory(free_bytes, nearly_full);
+  parts_.store.set_free_memory(free_bytes);
   offer_and_step(FreeMemory{free_bytes, used >= max});
 }
 

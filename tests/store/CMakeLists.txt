@@ -18,7 +18,7 @@ inkmesh_link_first(test_store_runs inkmesh_store inkmesh_model)
 
 inkmesh_test(test_store_threads
   LABELS store threads short
-  SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp wal/background_thread_test.cpp faults.cpp
+  SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp wal/segment_size_test.cpp wal/background_thread_test.cpp faults.cpp
   LINKS inkmesh_memory_store inkmesh_store_files
 )
 

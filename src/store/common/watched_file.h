@@ -9,7 +9,7 @@
 
 namespace inkmesh::store {
 
-/// A file that this process keeps open and never shortens. Not thread-safe.
+/// A file that this process keeps open. Not thread-safe.
 class WatchedFile {
  public:
   /// Watches nothing.
@@ -21,6 +21,10 @@ class WatchedFile {
   void check();
   /// The file has reached this size.
   void note_size(std::uint64_t bytes);
+  /// This process has shortened the file to this size.
+  void note_cut(std::uint64_t bytes) {
+    known_.st_size = static_cast<off_t>(bytes);
+  }
   std::uint64_t inode() const {
     return known_.st_ino;
   }

@@ -17,6 +17,7 @@ Memtable::Hint Memtable::make_hint(const Stroke& stroke) {
   if (is_new_log) {
     log->second.origin = stroke.origin;
     log->second.channel = &channel;
+    ++logs_;
   }
   return {id_, &log->second, &channel.authors[stroke.client]};
 }

@@ -72,6 +72,10 @@ class Memtable {
   std::size_t channels() const {
     return channels_.size();
   }
+  /// The pairs of a channel and an origin that have strokes.
+  std::size_t logs() const {
+    return logs_;
+  }
   /// The last seq of an origin in a channel; 0 for none.
   Seq head(std::string_view channel, std::string_view origin) const;
   /// The first stroke that was added with this op; null for none.
@@ -136,6 +140,7 @@ class Memtable {
 
   std::uint64_t id_;
   std::uint64_t checks_ = 0;
+  std::size_t logs_ = 0;
   std::size_t strokes_ = 0;
   std::size_t bytes_ = 0;
   std::unordered_map<std::string_view, ChannelStrokes> channels_;

@@ -95,7 +95,7 @@ bool decode_entries(const std::vector<WalEntry>& entries, std::vector<Append::It
 }  // namespace
 
 Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied)
-    : segment_bytes_(segment_bytes), ends_(folder + "/wal.hint") {
+    : segment_bytes_(segment_bytes), capacity_(segment_bytes), ends_(folder + "/wal.hint") {
   files_[0].path = segment_path(folder, 0);
   files_[1].path = segment_path(folder, 1);
   for (File& file : files_) {
@@ -263,11 +263,26 @@ int Wal::write_entry(File& file, std::string_view bytes) {
   return write_all(file.fd.get(), bytes, file.end);
 }
 
-void Wal::next_segment() {
+void Wal::next_segment(std::size_t grown_bytes) {
+  capacity_ = std::max(segment_bytes_, grown_bytes);
   const std::uint64_t next = generation() + 1;
   current_ = 1 - current_;
   files_[current_].generation = previous_ = next;
   files_[current_].end = 0;
+}
+
+/// No flush is needed: recovery takes either size.
+int Wal::shorten() {
+  if (!has_entries()) capacity_ = segment_bytes_;
+  for (File& file : files_) {
+    if (!file.fd || (&file == &files_[current_] && has_entries())) continue;
+    struct stat info {};
+    if (fstat(file.fd.get(), &info) != 0) return errno;
+    if (static_cast<std::size_t>(info.st_size) <= segment_bytes_) continue;
+    if (ftruncate(file.fd.get(), static_cast<off_t>(segment_bytes_)) != 0) return errno;
+    file.watched.note_cut(segment_bytes_);
+  }
+  return 0;
 }
 
 /// Recovery ignores the entries of these generations, so it does not matter how many of them a crash leaves.
@@ -296,6 +311,17 @@ std::array<Wal::Written, 2> Wal::written() const {
     return Written{file.path, file.generation, file.end, file.last_at, file.fd.get()};
   };
   return {of(files_[0]), of(files_[1])};
+}
+
+int lengthen_segment(int fd, std::size_t bytes, bool& flush_failed) {
+  // In parts, because the flushes of the other segment queue behind each.
+  constexpr std::size_t part_bytes = std::size_t{1} << 20;
+  struct stat info {};
+  if (fstat(fd, &info) != 0) return errno;
+  for (auto at = static_cast<std::size_t>(info.st_size); at < bytes; at += part_bytes) {
+    if (const int code = write_zeros(fd, at, std::min(at + part_bytes, bytes), flush_failed); code != 0) return code;
+  }
+  return 0;
 }
 
 std::uint64_t shorter_segment_bytes(const std::string& folder) {

@@ -1,4 +1,4 @@
-// The write-ahead log (WAL): two files of fixed size beside data.mdb, the segments, written in turns. A group of
+// The write-ahead log (WAL): two preallocated files beside data.mdb, the segments, written in turns. A group of
 // strokes is one entry: one write and one flush of blocks that the file already has. LMDB alone would write about three
 // pages for each stroke. docs/internals/storage_format.md says what survives which failure.
 #pragma once
@@ -61,17 +61,21 @@ class Wal {
     return files_[current_].end != 0;
   }
   bool is_half_full() const {
-    return files_[current_].end >= segment_bytes_ / 2;
+    return files_[current_].end >= capacity_ / 2;
   }
   /// True when the current segment has room for the entry.
   bool fits(const WalEntryWriter& entry) const {
-    return files_[current_].end + entry.bytes() <= segment_bytes_;
+    return files_[current_].end + entry.bytes() <= capacity_;
   }
   /// Writes and flushes an entry. Returns 0, or an errno: then the entry does not count as written. `flush_failed` is
   /// set when the flush failed: nothing may be written after that.
   int append(WalEntryWriter& entry, bool& flush_failed);
-  /// Begins the next generation in the other file. LMDB must have all strokes of that file.
-  void next_segment();
+  /// Begins the next generation in the other file. LMDB must have all strokes of that file. `grown_bytes`: a size that
+  /// lengthen_segment() has given it, or 0.
+  void next_segment(std::size_t grown_bytes = 0);
+  /// Gives the other file its usual size again, and also the current one if it has no entries. LMDB must have all strokes of the other
+  /// file. Returns 0 or an errno.
+  int shorten();
   /// Overwrites both segments with zeros. LMDB must have all their strokes, and the current segment no entry. Returns 0 or
   /// an errno, see append(). With copy-on-write, this needs free space.
   int clear(bool& flush_failed);
@@ -97,6 +101,10 @@ class Wal {
   };
   /// Of both segments.
   std::array<Written, 2> written() const;
+  /// Of the current one.
+  Written last_written() const {
+    return written()[current_];
+  }
 
  private:
   struct File {
@@ -119,7 +127,8 @@ class Wal {
   void recover(std::uint64_t applied);
   void recover(File& file, std::uint64_t applied);
 
-  const std::size_t segment_bytes_;
+  const std::size_t segment_bytes_;  ///< the usual size
+  std::size_t capacity_;             ///< of the current segment
   std::array<File, 2> files_;
   /// The generation and the end of each segment. A segment cannot tell by itself that its last entries are gone.
   HintFile ends_;
@@ -134,6 +143,10 @@ class Wal {
 bool is_intact(const Wal::Written& written);
 /// True if the file has the headers of the first and the last of these entries. Any thread.
 bool has_both_ends(const Wal::Written& written);
+
+/// Extends a segment to `bytes` with zeros on the disk, unless it is that long. Nothing else may write to it meanwhile. Returns 0 or an
+/// errno, like Wal::append(). Any thread.
+int lengthen_segment(int fd, std::size_t bytes, bool& flush_failed);
 
 /// The size of the shorter segment in a store's folder; 0 if a segment is missing.
 std::uint64_t shorter_segment_bytes(const std::string& folder);

@@ -27,7 +27,7 @@ constexpr std::size_t kChannelsPerCheckpoint = 8192;
 constexpr const char* kCheckpointEntry = "journal";
 /// The meta entry with position(), in decimal, without the entries of later generations.
 constexpr const char* kPositionEntry = "appends";
-/// The meta entry with shorter_segment_bytes(), in decimal. Empty after a shutdown that has left no stroke in the WAL.
+/// The meta entry with shorter_segment_bytes(), but at most the usual size, in decimal. Empty after a shutdown that has left no stroke in the WAL.
 constexpr const char* kSegmentsEntry = "segments";
 
 constexpr std::size_t kCachedAuthorsMax = 32'768;
@@ -109,6 +109,14 @@ Append chunk_of(const std::vector<const Append::Item*>& items, std::size_t first
   return chunk;
 }
 
+/// For the errno of a failed flush, or of another call that did not merely lack room.
+WriteOutcome segment_failure(const std::string& path, int code) {
+  // Without room a file system refuses a write. If a flush lacks it, the device below has none, like a thin volume.
+  return {WriteResult::fatal,
+          path + ": " + std::generic_category().message(code) +
+              (means_full(code) ? ". The device below its file system has no space." : advice(code, path))};
+}
+
 /// 0 if the meta entry is missing.
 std::uint64_t stored_number(TableStore& lmdb, const char* name) {
   const std::string text = lmdb.meta()[name];
@@ -163,10 +171,13 @@ WalStore::WalStore(std::unique_ptr<TableStore> lmdb, const WalSettings& settings
     : lmdb_(std::move(lmdb)),
       folder_(settings.folder),
       checkpoint_after_(settings.checkpoint_after),
+      segment_bytes_(settings.segment_bytes),
       wal_entry_bytes_max_(settings.segment_bytes / 2),
       wal_damaged_(mark_if_segment_shrank(*lmdb_, folder_)),
       wal_(settings.folder, settings.segment_bytes, stored_number(*lmdb_, kCheckpointEntry)),
       position_(stored_number(*lmdb_, kPositionEntry)),
+      active_segment_bytes_(segment_bytes_),
+      next_segment_bytes_(segment_bytes_),
       authors_(kCachedAuthorsMax, random_seed()) {
   recover();
   const auto scheduled = std::make_shared<std::promise<int>>();
@@ -272,7 +283,8 @@ void WalStore::test_disk() {
     // Each start skips a random number of generations, so that the segments of another store never pass for this store's.
     const std::uint64_t generation = wal_.generation() + static_cast<std::uint32_t>(random_seed());
     std::vector<MetaEntry> entries = checkpoint_entries(generation - 1, position_);
-    entries.push_back({kSegmentsEntry, std::to_string(shorter_segment_bytes(folder_))});
+    const std::uint64_t kept_bytes = std::min<std::uint64_t>(shorter_segment_bytes(folder_), segment_bytes_);
+    entries.push_back({kSegmentsEntry, std::to_string(kept_bytes)});
     outcome = put_meta(entries);
     if (outcome.result == WriteResult::ok) wal_.skip_to(generation);
   }
@@ -468,8 +480,10 @@ void WalStore::seal() {
   std::swap(sealed_, active_);
   sealed_generation_ = wal_.generation();
   sealed_position_ = position_;
+  sealed_segment_ = wal_.last_written();
   is_next_due_ = false;
-  wal_.next_segment();
+  active_segment_bytes_ = std::exchange(next_segment_bytes_, segment_bytes_);
+  wal_.next_segment(active_segment_bytes_);
   checkpointer_.wake();
 }
 
@@ -531,15 +545,11 @@ bool WalStore::checkpoint_stored() {
 }
 
 WriteOutcome WalStore::wal_failure(int code, bool flush_failed) {
-  const std::string detail = wal_.path() + ": " + std::generic_category().message(code);
   if (!flush_failed && means_full(code)) {
-    return {WriteResult::full,
-            detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
+    return {WriteResult::full, wal_.path() + ": " + std::generic_category().message(code) +
+                                   ". Free space on its disk: the node then accepts strokes again, without a restart."};
   }
-  // Without room a file system refuses a write. If a flush lacks it, the device below has none, like a thin volume.
-  WriteOutcome outcome{
-      WriteResult::fatal,
-      detail + (means_full(code) ? ". The device below its file system has no space." : advice(code, wal_.path()))};
+  WriteOutcome outcome = segment_failure(wal_.path(), code);
   set_failure(outcome);
   return outcome;
 }
@@ -578,7 +588,9 @@ WriteOutcome WalStore::write_waiting_meta() {
 void WalStore::checkpoint_loop() {
   try {
     while (wait_for_sealed()) {
-      if (WriteOutcome outcome = checkpoint(); outcome.result != WriteResult::ok) set_failure(outcome);
+      WriteOutcome outcome = checkpoint();
+      if (outcome.result == WriteResult::ok) outcome = shorten_segments();
+      if (outcome.result != WriteResult::ok) set_failure(outcome);
     }
     // The store ends. If this write fails, the next start merely takes the shutdown for a crash.
     if (failure().result == WriteResult::ok) put_meta({{kSegmentsEntry, {}}});
@@ -627,7 +639,7 @@ std::size_t WalStore::pace_checkpoint(std::size_t strokes) {
                                     << 20;  // a MetaEntry waits for the transaction, and all commits for that
   constexpr std::chrono::milliseconds pause{20};
   MutexLock lock(mutex_);
-  const std::size_t room = std::min<std::size_t>(sealed_.bytes(), wal_entry_bytes_max_);
+  const std::size_t room = std::min<std::size_t>(sealed_.bytes(), active_segment_bytes_ / 2);
   const bool is_behind = is_next_due_ || active_.bytes() > room / 8 + room / 2 * checkpointed_ / strokes;
   if (checkpoint_waiters_ != 0 || checkpointer_.stopping()) return hurried;
   const std::size_t most = std::clamp<std::size_t>(strokes * bytes_max / (sealed_.bytes() + 1), 1, hurried);
@@ -646,6 +658,7 @@ WriteOutcome WalStore::checkpoint() {
     entries = checkpoint_entries(sealed_generation_, sealed_position_);
   }
   if (WriteOutcome outcome = write_to_tables(entries); outcome.result != WriteResult::ok) return outcome;
+  if (WriteOutcome outcome = grow_sealed_segment(); outcome.result != WriteResult::ok) return outcome;
   std::optional<Memtable> freed;  // thousands of strokes: destroyed after the mutex is unlocked
   {
     const MutexLock lock(mutex_);
@@ -661,6 +674,37 @@ WriteOutcome WalStore::checkpoint() {
   }
   checkpoint_done_.notify_all();
   return {};
+}
+
+/// Before the segment is free, because until then no writer uses its file. Without room on the disk it keeps its usual size.
+WriteOutcome WalStore::grow_sealed_segment() {
+  const StoreUsage used = usage();
+  const SpareRoom spare{free_memory_bytes_.load(std::memory_order_relaxed),
+                        used.capacity_bytes - std::min(used.capacity_bytes, used.used_bytes)};
+  const MutexLock lock(mutex_);
+  const Wal::Written segment = sealed_segment_;
+  const std::size_t bytes = next_segment_bytes(segment_bytes_, {segment.bytes, sealed_.logs()}, spare);
+  if (bytes == segment_bytes_ || active_.empty() || checkpointer_.stopping()) return {};
+  bool flush_failed = false;
+  int code = 0;
+  {
+    const Unlocked unlocked(mutex_);
+    code = lengthen_segment(segment.fd, bytes, flush_failed);
+  }
+  if (code == 0) next_segment_bytes_ = bytes;
+  return code == 0 || (means_full(code) && !flush_failed) ? WriteOutcome() : segment_failure(segment.path, code);
+}
+
+/// Returns the disk space of grown segments once the load has gone.
+WriteOutcome WalStore::shorten_segments() {
+  const MutexLock wal_lock(wal_mutex_);
+  {
+    const MutexLock lock(mutex_);
+    if (sealed_generation_ != 0 || (next_segment_bytes_ != segment_bytes_ && !active_.empty())) return {};
+    next_segment_bytes_ = segment_bytes_;
+  }
+  const int code = wal_.shorten();
+  return code == 0 || means_full(code) ? WriteOutcome() : segment_failure(wal_.path(), code);
 }
 
 /// Nothing changes a sealed memtable, so it is read without the mutex: publishes and reads do not wait.

@@ -27,13 +27,14 @@
 #include "store/lmdb/lmdb_store.h"
 #include "store/wal/author_cache.h"
 #include "store/wal/memtable.h"
+#include "store/wal/segment_size.h"
 #include "store/wal/wal.h"
 
 namespace inkmesh::store {
 
 struct WalSettings {
   std::string folder;
-  std::size_t segment_bytes = std::size_t{8} << 20;
+  std::size_t segment_bytes = std::size_t{8} << 20;  ///< the usual size, see segment_size.h
   /// How long a stroke waits for others before a checkpoint.
   std::chrono::milliseconds checkpoint_after{5'000};
 };
@@ -82,6 +83,11 @@ class WalStore final : public DiskStore {
     return has_backlog_.load(std::memory_order_relaxed);
   }
 
+  /// The memory that the node has to spare, in bytes. Segments grow only within a part of it, and not before the first call. Any thread.
+  void set_free_memory(std::uint64_t bytes) {
+    free_memory_bytes_.store(bytes, std::memory_order_relaxed);
+  }
+
   /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
   bool wal_damaged() const {
     return wal_damaged_;
@@ -127,6 +133,8 @@ class WalStore final : public DiskStore {
   WriteOutcome write_to_tables(const std::vector<MetaEntry>& entries);
   std::vector<const Append::Item*> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
   std::size_t pace_checkpoint(std::size_t strokes);
+  WriteOutcome grow_sealed_segment();
+  WriteOutcome shorten_segments();
 
   // Any thread.
   WriteOutcome write_lmdb(const std::function<WriteOutcome(TableStore&)>& write);
@@ -150,6 +158,7 @@ class WalStore final : public DiskStore {
   const std::unique_ptr<TableStore> lmdb_;
   const std::string folder_;
   const std::chrono::milliseconds checkpoint_after_;
+  const std::size_t segment_bytes_;        ///< the usual size
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
   int scheduling_error_ = 0;
@@ -173,12 +182,16 @@ class WalStore final : public DiskStore {
   Memtable sealed_ GUARDED_BY(mutex_) = Memtable(2);        ///< the strokes of the other segment, until LMDB has them
   std::uint64_t sealed_generation_ GUARDED_BY(mutex_) = 0;  ///< of that segment; 0: it is free
   std::uint64_t sealed_position_ GUARDED_BY(mutex_) = 0;    ///< position() after its last entry
+  Wal::Written sealed_segment_ GUARDED_BY(mutex_);          ///< without bytes if it is from before the start
+  std::size_t active_segment_bytes_ GUARDED_BY(mutex_);     ///< the size of the current segment,
+  std::size_t next_segment_bytes_ GUARDED_BY(mutex_);       ///< and of the other one, once that is free
   Clock::time_point active_since_ GUARDED_BY(mutex_);       ///< when active_ got its first stroke
   bool is_next_due_ GUARDED_BY(mutex_) = false;   ///< active_ is checkpointed as soon as the other segment is free
   std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;  ///< stored, in all places
   std::uint64_t channels_ GUARDED_BY(mutex_) = 0;
   AuthorCache authors_ GUARDED_BY(mutex_);
   Clock::time_point forget_authors_at_ GUARDED_BY(mutex_);
+  std::atomic<std::uint64_t> free_memory_bytes_{0};
   std::atomic<bool> has_backlog_{false};  ///< changed only with mutex_
   /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
   WriteOutcome failure_ GUARDED_BY(mutex_);
