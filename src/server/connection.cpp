@@ -109,7 +109,7 @@ void Connection::switch_back(std::unique_ptr<HttpSession> http) {
   retire(std::exchange(session_, std::move(http)));
 }
 
-void Connection::retire(std::unique_ptr<Session> session) {
+void Connection::retire(std::unique_ptr<Session> session) noexcept {
   asio::post(shard_.io(), [this, keep = shared_from_this(), former = std::move(session)] {
     if (const auto* client = dynamic_cast<const ClientSession*>(former.get())) shard_.forget(*client);
   });
@@ -159,7 +159,8 @@ void Connection::cut() {
   end_session(true);
 }
 
-void Connection::end_session(bool at_once) {
+/// Running out of memory ends the process here: the node would never learn that its client has gone.
+void Connection::end_session(bool at_once) noexcept {
   if (session_ == nullptr) return;
   std::unique_ptr<Session> session = std::move(session_);
   client_ = nullptr;

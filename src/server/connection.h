@@ -68,7 +68,7 @@ class Connection final : public Transport, public FairQueue::Member {
   /// Replaces a ClientSession, and retires it.
   void switch_back(std::unique_ptr<HttpSession> http);
   /// Destroys a former session once the present handler has returned.
-  void retire(std::unique_ptr<Session> session);
+  void retire(std::unique_ptr<Session> session) noexcept;
 
   /// Calls Session::check_deadlines() at this time, or earlier.
   void check_by(MonotonicMs due_ms);
@@ -156,7 +156,7 @@ class Connection final : public Transport, public FairQueue::Member {
   void await_proxy_header(std::size_t bytes);
   void read_proxy_header();
   void start_stream();
-  void end_session(bool at_once);
+  void end_session(bool at_once) noexcept;
   bool count_address(const IpAddress& client, Counted as);
   void set_address(const IpAddress& address);
   void release_place();

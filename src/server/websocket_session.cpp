@@ -110,6 +110,7 @@ void WebSocketSession::refuse_input(FrameWalk::Verdict verdict) {
     case FrameWalk::Verdict::abuse:
       return close_for_abuse("too many frames");
     case FrameWalk::Verdict::broken:
+      flush();
       return close_at_once(kCloseProtocolError, "the length of a frame, or its bit for compression, is wrong");
     case FrameWalk::Verdict::too_large:
       flush();
@@ -277,8 +278,13 @@ void WebSocketSession::send_message(std::string_view message) {
 void WebSocketSession::flush() {
   if (!is_open()) return;
   Connection& socket = connection();
-  if (control_frame_ != nullptr && !socket.writing()) socket.write(std::exchange(control_frame_, nullptr));
+  const auto send_control_frame = [&] {
+    if (control_frame_ != nullptr && !socket.writing()) socket.write(std::exchange(control_frame_, nullptr));
+  };
+  send_control_frame();
   send_outbox();
+  // An empty outbox may have led to the close frame.
+  send_control_frame();
   if (close_held_until_ms_ != 0 && !has_unsent_answers()) release_close_frame();
   if (ends_with_close_frame_ && has_close_frame() && control_frame_ == nullptr && !socket.writing()) socket.end();
 }

@@ -92,6 +92,9 @@ TEST_F(Sessions, TheAnswersBeforeABrokenFrameAreSent) {
   start();
   const std::vector<std::pair<std::string, unsigned>> cases = {
       {client_frame(kFin | 3, ""), 1002},
+      {std::string("\x81\xFE\x00\x7Dmask", 8), 1002},
+      // The first one is a reason to close, too.
+      {client_frame(kFin | kBinary, "x") + client_frame(kFin | kText, "x", false), 1003},
       {client_frame(kFin | kText, "\xFF"), 1007},
       // A text that ends within a character, in its last fragment.
       {client_frame(kText, "a") + client_frame(kFin, "\xC3"), 1007},

@@ -286,7 +286,8 @@ void WalStore::test_disk() {
     const std::uint64_t kept_bytes = std::min<std::uint64_t>(shorter_segment_bytes(folder_), segment_bytes_);
     entries.push_back({kSegmentsEntry, std::to_string(kept_bytes)});
     outcome = put_meta(entries);
-    if (outcome.result == WriteResult::ok) wal_.skip_to(generation);
+    has_noted_size_ = outcome.result == WriteResult::ok;
+    if (has_noted_size_) wal_.skip_to(generation);
   }
   if (outcome.result != WriteResult::fatal) return;
   throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");
@@ -697,6 +698,7 @@ WriteOutcome WalStore::grow_sealed_segment() {
 
 /// Returns the disk space of grown segments once the load has gone.
 WriteOutcome WalStore::shorten_segments() {
+  if (!has_noted_size_) return {};
   const MutexLock wal_lock(wal_mutex_);
   {
     const MutexLock lock(mutex_);

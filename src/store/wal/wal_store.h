@@ -161,6 +161,7 @@ class WalStore final : public DiskStore {
   const std::size_t segment_bytes_;        ///< the usual size
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
+  bool has_noted_size_ = false;  ///< LMDB has the usual size of segments. An earlier run may have left a larger one
   int scheduling_error_ = 0;
 
   // The writer's thread only.
