@@ -191,7 +191,7 @@ RIGHTS = {
     'on_room': '`{}` on the room',
     'on_all': '`{}` on `*`',
     'kListing': '[`admin` on `*`](../apps/back_ends.md#who-may-call)',
-    'signed_in': '[depends on the token](protocol.md#signing-in-and-links)',
+    'signed_in': '[depends on the token](http_access.md#signing-in)',
 }
 TOKEN_SOURCES = {
     'header': 'header',
