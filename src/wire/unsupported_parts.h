@@ -1,5 +1,5 @@
 // The parameters and fields that a call cannot ignore, because it would then do something other than what it asks.
-// docs/reference/protocol.md lists them, too.
+// docs/reference/http.md lists them, too.
 #pragma once
 
 #include <cstdint>

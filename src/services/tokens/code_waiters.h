@@ -1,5 +1,5 @@
 // The requests that wait for somebody to show their code. A wrong code keeps its place for the whole wait, even if its client has left.
-// That limits the rate of guesses, and docs/reference/protocol.md calculates with these constants.
+// That limits the rate of guesses, and docs/reference/http_access.md calculates with these constants.
 #pragma once
 
 #include <cstddef>

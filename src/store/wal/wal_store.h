@@ -140,6 +140,7 @@ class WalStore final : public DiskStore {
   WriteOutcome write_lmdb(const std::function<WriteOutcome(TableStore&)>& write);
   WriteOutcome write_waiting_meta();
   bool shrink_history();
+  static WriteOutcome segment_failure(const std::string& path, int code);
   WriteOutcome failure() const;
   void set_failure(const WriteOutcome& outcome);
   bool wait_for_checkpoint() REQUIRES(wal_mutex_);
