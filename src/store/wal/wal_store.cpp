@@ -228,7 +228,10 @@ void WalStore::test_disk() {
     entries.push_back({kSegmentsEntry, std::to_string(kept_bytes)});
     outcome = put_meta(entries);
     has_noted_size_ = outcome.result == WriteResult::ok;
-    if (has_noted_size_) wal_.skip_to(generation);
+    if (has_noted_size_) {
+      wal_.skip_to(generation);
+      outcome = shorten_segments();
+    }
   }
   if (outcome.result != WriteResult::fatal) return;
   throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");

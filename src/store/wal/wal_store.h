@@ -134,12 +134,12 @@ class WalStore final : public DiskStore {
   std::vector<const Append::Item*> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
   std::size_t pace_checkpoint(std::size_t strokes);
   WriteOutcome grow_sealed_segment();
-  WriteOutcome shorten_segments();
 
   // Any thread.
   WriteOutcome write_lmdb(const std::function<WriteOutcome(TableStore&)>& write);
   WriteOutcome write_waiting_meta();
   bool shrink_history();
+  WriteOutcome shorten_segments();
   static WriteOutcome segment_failure(const std::string& path, int code);
   WriteOutcome failure() const;
   void set_failure(const WriteOutcome& outcome);

@@ -107,17 +107,17 @@ TEST(SegmentSize, CrashesWithGrownAndWithShrunkSegmentsLoseNothing) {
   const TemporaryFolder crashed;
   const TemporaryFolder crashed_again;
   Seq rounds = 0;
-  open_wal_store(folder, std::chrono::hours(1), 4 * kSmall);  // leaves segments as long as grown ones
   {
-    const auto store = open_small(folder, std::chrono::hours(1));
+    // Like 0.5.0 with grown segments, this store notes their size as the usual one.
+    const auto store = open_wal_store(folder, std::chrono::hours(1), 4 * kSmall);
     draw_round(*store, rounds);
     copy_store(folder, crashed);
   }
   {
-    const auto store = open_small(crashed, std::chrono::milliseconds(0));
+    const auto store = open_small(crashed, std::chrono::hours(1));
+    EXPECT_EQ(longer_segment_bytes(crashed), kSmall);
     expect_all(*store, rounds);
     draw_round(*store, rounds);
-    ASSERT_TRUE(shrinks_soon(crashed));
     copy_store(crashed, crashed_again);
   }
   expect_all(*open_small(crashed_again, std::chrono::hours(1)), rounds);
