@@ -64,6 +64,8 @@ void Transport::await_bytes(std::size_t count, std::function<void()> then) {
 // ---- TLS ------------------------------------------------------------------------------------------------------------
 
 void Transport::encrypt(SSL_CTX* context) {
+  // OpenSSL calls read() and write(), which have no flag for this.
+  socket_.native_non_blocking(true);
   tls_ = std::make_unique<Tls>();
   tls_->ssl.reset(SSL_new(context));
   SSL_set_fd(tls_->ssl.get(), fd_);
