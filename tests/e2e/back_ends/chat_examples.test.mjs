@@ -144,7 +144,7 @@ it('the chat with htmx continues when nodes are killed, and no text becomes mark
   const options = { cwd: path.join(projectRoot, 'tests/e2e'), env };
   children.push(balancer.child, new Child(PYTHON, [example('htmx_chat.py'), `https://${balancer.address}`, String(port)], options));
   const { text: source } = await until('the back end serves the page', () => httpGet(origin));
-  assert.doesNotMatch(source, /<script(?! src="\/(htmx|sse)\.js"><\/script>)|\bon\w+=|hx-on|js:/, 'the page has no JavaScript of its own');
+  assert.doesNotMatch(source, /<script(?! src="\/(htmx|sse)\.js"><\/script>)|\bon\w+=|hx-on|js:/, 'the page has no script of its own');
 
   const windows = await Windows.open(test, origin);
   await windows.say(0, 'Hello');
@@ -158,13 +158,22 @@ it('the chat with htmx continues when nodes are killed, and no text becomes mark
   }
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const page of windows.pages) await until('the EventSource has given up', () => page.evaluate(() => globalThis.hasGivenUp));
+  const removeFirst = async () => {
+    const { strokes: [first] } = await pageOf(cluster.nodes[0], 'html_chat', 'last=100&plain=1');
+    await publish(cluster.nodes[0], 'html_chat', { removes: removesOf(first) }, { authorization: `Bearer ${token}` });
+    windows.expected.shift();
+  };
+  // The new stream begins only after a removal, of which it therefore tells nothing.
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  for (const page of windows.pages) await page.route(/\/events\?/, (route) => released.then(() => route.continue()));
   for (const node of cluster.nodes) node.start();
   await cluster.ready();
+  await removeFirst();
+  release();
   await windows.say(0, 'after the outage');
 
-  const { strokes: [first] } = await pageOf(cluster.nodes[0], 'html_chat', 'last=100&plain=1');
-  await publish(cluster.nodes[0], 'html_chat', { removes: removesOf(first) }, { authorization: `Bearer ${token}` });
-  windows.expected.shift();
+  await removeFirst();
   await windows.show();
   await windows.say(1, 'after the removal');
   await windows.checkHarmless();
