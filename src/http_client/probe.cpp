@@ -23,7 +23,7 @@ Probe probe(const Site& site, const std::string& path, const std::atomic<bool>* 
     const Response response = perform(site, request);
     Probe found{{}, Failure::Cause::other, response.certificate};
     if (response.certificate && !response.certificate->is_for_host) {
-      found.failure = format_address(site.address) + ": its certificate is for another name";
+      found.failure = format_address(site.address) + ": its certificate is for another name, or has no subjectAltName";
     } else if (response.status >= 500) {
       found.failure = format_address(site.address) + ": it answers with HTTP status " +
                       std::to_string(response.status) + ", so it reaches no node that accepts clients";

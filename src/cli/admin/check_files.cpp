@@ -161,8 +161,9 @@ class Checks {
                  [&](const std::string& host) { return !access::is_for(certificate, host); });
     if (refused.size() < hosts.size()) return;
     for (const std::string& host : refused) {
-      found_.warnings.push_back(cluster_.tls->certificate + ": the certificate is not for " + host +
-                                ", where clients are sent: browsers refuse it there");
+      found_.warnings.push_back(
+          cluster_.tls->certificate + ": the certificate is not for " + host +
+          ", where clients are sent: browsers refuse it there. Its subjectAltName must have that name");
     }
   }
 

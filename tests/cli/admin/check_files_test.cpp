@@ -8,6 +8,8 @@
 #include <fstream>
 #include <string>
 
+#include <openssl/x509v3.h>
+
 #include "access/encoding.h"
 #include "access/node_key.h"
 #include "access/openssl.h"
@@ -35,8 +37,8 @@ class CheckFiles : public ::testing::Test {
     std::filesystem::remove_all(folder_);
   }
 
-  /// Makes a certificate for a host. The times are seconds from now.
-  void make_certificate(const std::string& host, std::int64_t begin_s, std::int64_t end_s) {
+  /// Makes a certificate for a host. The times are seconds from now. `names`: its subjectAltName, which it lacks if this is empty.
+  void make_certificate(const std::string& host, const std::string& names, std::int64_t begin_s, std::int64_t end_s) {
     cluster_.tls = TlsSettings{folder_ + "/tls.pem", folder_ + "/tls.key"};
     std::filesystem::remove(cluster_.tls->key);
     const access::NodeKey key = access::NodeKey::generate();
@@ -45,6 +47,12 @@ class CheckFiles : public ::testing::Test {
     X509* const made = certificate.get();
     X509_NAME_add_entry_by_txt(X509_get_subject_name(made), "CN", MBSTRING_ASC,
                                reinterpret_cast<const unsigned char*>(host.c_str()), -1, -1, 0);
+    if (!names.empty()) {
+      X509_EXTENSION* const extension = X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, names.c_str());
+      X509_set_version(made, X509_VERSION_3);
+      ASSERT_EQ(X509_add_ext(made, extension, -1), 1);
+      X509_EXTENSION_free(extension);
+    }
     X509_gmtime_adj(X509_getm_notBefore(made), begin_s);
     X509_gmtime_adj(X509_getm_notAfter(made), end_s);
     X509_set_pubkey(made, key.get());
@@ -66,7 +74,7 @@ class CheckFiles : public ::testing::Test {
 
 TEST_F(CheckFiles, ACertificateThatBrowsersRefuseIsAWarning) {
   const auto warnings = [&](const std::string& host, std::int64_t begin_s, std::int64_t end_s) {
-    make_certificate(host, begin_s, end_s);
+    make_certificate(host, "DNS:" + host, begin_s, end_s);
     const FileFindings found = check_files(cluster_, {});
     EXPECT_THAT(found.mistakes, IsEmpty());
     return found.warnings;
@@ -79,6 +87,21 @@ TEST_F(CheckFiles, ACertificateThatBrowsersRefuseIsAWarning) {
   EXPECT_THAT(warnings("ws1.example.org", -2 * day_s, 4 * day_s), IsEmpty()) << "it lives for 6 days";
   EXPECT_THAT(warnings("ws1.example.org", -9 * day_s, -day_s - 60), ElementsAre(HasSubstr("expired 1 day ago")));
   EXPECT_THAT(warnings("ws1.example.org", day_s, 9 * day_s), ElementsAre(HasSubstr("not valid yet")));
+}
+
+TEST_F(CheckFiles, OnlyNamesThatBrowsersReadCount) {
+  const auto warnings = [&](const std::string& host, const std::string& names) {
+    cluster_.nodes[0].client.advertise.host = host;
+    make_certificate(host, names, -86'400, 90 * 86'400);
+    return check_files(cluster_, {}).warnings;
+  };
+  const auto is_refused = ElementsAre(HasSubstr("Its subjectAltName must have that name"));
+  EXPECT_THAT(warnings("ws1.example.org", ""), is_refused);
+  EXPECT_THAT(warnings("ws1.example.org", "IP:192.0.2.1"), is_refused);
+  EXPECT_THAT(warnings("ws1.example.org", "DNS:ws*.example.org"), is_refused);
+  EXPECT_THAT(warnings("192.0.2.1", "DNS:192.0.2.1"), is_refused);
+  EXPECT_THAT(warnings("192.0.2.1", "IP:192.0.2.1"), IsEmpty());
+  EXPECT_THAT(warnings("ws1.example.org", "DNS:example.org,DNS:WS1.example.org"), IsEmpty());
 }
 
 TEST_F(CheckFiles, WithoutANodeMissingFilesAreOnlyNamed) {
