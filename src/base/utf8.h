@@ -1,8 +1,9 @@
-// Single characters of UTF-8.
+// Checks and writes UTF-8.
 #pragma once
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 namespace inkmesh {
 
@@ -25,6 +26,16 @@ inline std::size_t utf8_multibyte(const char* at, const char* end) {
   const bool overlong = lead == 0xF0 && byte(1) < 0x90;
   const bool too_large = lead == 0xF4 && byte(1) > 0x8F;
   return overlong || too_large ? 0 : 4;
+}
+
+inline bool is_utf8(std::string_view text) {
+  const char* const end = text.data() + text.size();
+  for (const char* at = text.data(); at != end;) {
+    const std::size_t bytes = static_cast<unsigned char>(*at) < 0x80 ? 1 : utf8_multibyte(at, end);
+    if (bytes == 0) return false;
+    at += bytes;
+  }
+  return true;
 }
 
 inline void append_utf8(std::string& out, char32_t character) {

@@ -9,6 +9,7 @@
 #include <asio/post.hpp>
 
 #include "base/clock.h"
+#include "base/prefetch.h"
 #include "server/client_session.h"
 #include "server/frame_walk.h"
 #include "server/http_session.h"
@@ -21,12 +22,6 @@ namespace {
 
 /// While memory is short, an address may have so many connections.
 constexpr std::uint32_t kNewcomersOfAddress = 8;
-
-void prefetch_lines(const void* begin, std::size_t bytes) {
-  constexpr std::size_t kCacheLineBytes = 64;
-  for (std::size_t at = 0; at < bytes; at += kCacheLineBytes)
-    __builtin_prefetch(static_cast<const char*>(begin) + at);
-}
 
 }  // namespace
 

@@ -57,9 +57,4 @@ bool ends_connection(std::uint16_t close_code) {
   return websocketpp::close::status::terminal(close_code);
 }
 
-bool is_utf8(std::string_view text) {
-  websocketpp::utf8_validator::validator validator;
-  return validator.decode(text.begin(), text.end()) && validator.complete();
-}
-
 }  // namespace inkmesh::server

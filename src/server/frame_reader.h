@@ -49,6 +49,4 @@ CloseFrame answer_to_close(const std::string& payload);
 /// True for the codes of errors after which the client's close frame is not awaited.
 bool ends_connection(std::uint16_t close_code);
 
-bool is_utf8(std::string_view text);
-
 }  // namespace inkmesh::server

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/utf8.h"
 #include "server/back_end.h"
 #include "server/http_session.h"
 #include "server/limits.h"
@@ -110,7 +111,6 @@ void WebSocketSession::refuse_input(FrameWalk::Verdict verdict) {
     case FrameWalk::Verdict::abuse:
       return close_for_abuse("too many frames");
     case FrameWalk::Verdict::broken:
-      flush();
       return close_at_once(kCloseProtocolError, "the length of a frame, or its bit for compression, is wrong");
     case FrameWalk::Verdict::too_large:
       flush();
@@ -390,8 +390,9 @@ void WebSocketSession::close_for_abuse(const char* reason) {
   send_close_frame({kCloseTryAgainLater, close_reason_of(reason)}, kAbuseCloseHandshakeMs);
 }
 
-/// Handles no more input.
+/// Handles no more input. The answers to earlier messages precede the close frame, as far as the socket takes them.
 void WebSocketSession::close_at_once(std::uint16_t code, std::string_view reason) {
+  flush();
   connection().stop_reading();
   send_close_frame({code, close_reason_of(reason)});
 }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/utf8.h"
 #include "server/frame_reader.h"
 #include "target.h"
 
@@ -23,7 +24,7 @@ using Messages = std::vector<std::pair<unsigned, std::string>>;
 void check(const FrameReader& reader, const Message& message) {
   const std::string& payload = message.get_payload();
   expect(payload.size() <= kMessageBytesMax);
-  if (message.get_opcode() == Message::opcode::text) expect(server::is_utf8(payload));
+  if (message.get_opcode() == Message::opcode::text) expect(is_utf8(payload));
   if (message.get_opcode() == Message::opcode::ping)
     expect(reader.control_frame(websocket::Opcode::pong, payload) != nullptr);
   if (message.get_opcode() == Message::opcode::close)

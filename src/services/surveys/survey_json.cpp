@@ -11,16 +11,6 @@
 namespace inkmesh::surveys {
 namespace {
 
-bool is_utf8(std::string_view text) {
-  const char* const end = text.data() + text.size();
-  for (const char* at = text.data(); at != end;) {
-    const std::size_t bytes = static_cast<unsigned char>(*at) < 0x80 ? 1 : utf8_multibyte(at, end);
-    if (bytes == 0) return false;
-    at += bytes;
-  }
-  return true;
-}
-
 /// `room` is null if JSON cannot have the exact name: a similar one would be that of another room.
 void write_names(JsonWriter& json, std::string_view channel) {
   json.member("channel", drawing_of(channel));

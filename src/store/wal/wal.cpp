@@ -119,21 +119,12 @@ int Wal::open_file(File& file) const {
   file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   if (!file.fd) return errno;
   file.direct = Descriptor(open(file.path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
-  int code = lengthen(file.fd.get());
-  if (code == 0) code = reserve_blocks(file.fd.get(), segment_bytes_);
+  // Earlier releases have shorter segments. On a full disk they stay so, and entries past their end need new blocks.
+  bool flush_failed = false;
+  int code = lengthen_segment(file.fd.get(), segment_bytes_, flush_failed);
+  if (code == 0 || means_full(code)) code = reserve_blocks(file.fd.get(), segment_bytes_);
   file.watched = WatchedFile(file.path);
   return code;
-}
-
-/// Earlier releases have shorter segments. On a full disk they stay so, and entries past their end need new blocks.
-int Wal::lengthen(int fd) const {
-  struct stat info {};
-  if (fstat(fd, &info) != 0) return errno;
-  const auto bytes = static_cast<std::size_t>(info.st_size);
-  if (bytes >= segment_bytes_) return 0;
-  int code = write_all(fd, std::string(segment_bytes_ - bytes, '\0'), bytes);
-  if (code == 0) code = flush(fd);
-  return means_full(code) ? 0 : code;
 }
 
 /// The file appears under its name with all its blocks on the disk, or not at all. So a later flush allocates nothing.

@@ -121,7 +121,6 @@ class Wal {
   /// Returns 0 or an errno.
   int open_file(File& file) const;
   int create_file(const std::string& path) const;
-  int lengthen(int fd) const;
   int write_entry(File& file, std::string_view bytes);
   void record_ends();
   void recover(std::uint64_t applied);

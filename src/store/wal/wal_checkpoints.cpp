@@ -3,6 +3,7 @@
 #include <exception>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "base/unlocked.h"
 #include "store/common/disk_file.h"
 #include "store/wal/wal_notes.h"
@@ -16,9 +17,7 @@ constexpr std::chrono::minutes kAuthorIdle{10};
 
 /// Only the start, because the processor finds the rest of a long text by itself.
 void prefetch(const void* memory, std::size_t bytes) {
-  constexpr std::size_t line_bytes = 64;
-  for (std::size_t at = 0; at < std::min(bytes, 4 * line_bytes); at += line_bytes)
-    __builtin_prefetch(static_cast<const char*>(memory) + at);
+  prefetch_lines(memory, std::min(bytes, 4 * kCacheLineBytes));
 }
 
 /// A stroke's parts are separate allocations. By the time of its checkpoint all have left the processor's cache, so they are fetched
