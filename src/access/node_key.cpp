@@ -56,8 +56,8 @@ std::string read_file(const std::string& path) {
 
 std::string read_secret(const std::string& path) {
   if (::access(path.c_str(), R_OK) != 0 && errno == EACCES) {
-    throw file_error(path,
-                     "the node may not read it. Give the file the group of the service, and run: chmod 640 " + path);
+    throw file_error(path, "the node may not read it. If it runs as the service, run: chgrp inkmesh " + path +
+                               " && chmod 640 " + path);
   }
   std::string text = read_file(path);
   struct stat info {};

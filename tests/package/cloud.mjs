@@ -16,10 +16,13 @@ export const publicAddress = (number) => `198.51.100.${number}`;
 Object.assign(process.env, { no_proxy: '*', SSL_CERT_FILE: '/etc/ssl/certs/ca-certificates.crt', CURL_CA_BUNDLE: '/etc/ssl/certs/ca-certificates.crt' });
 
 export class Cloud {
-  /** `numbers`: of the machines. NAME leads to `balancer`, whose certificate all machines trust. */
-  static async boot(numbers, balancer) {
+  /**
+   * `numbers`: of the machines. NAME leads to `balancer`, whose certificate all machines trust. `install` puts inkmesh on a machine in place of
+   * the package.
+   */
+  static async boot(numbers, balancer, install = undefined) {
     const cloud = new Cloud();
-    cloud.machines = new Map(await Promise.all(numbers.map(async (number) => [number, await Machine.boot()])));
+    cloud.machines = new Map(await Promise.all(numbers.map(async (number) => [number, await Machine.boot({ withPackages: !install })])));
     cloud.router = new Child('unshare', ['--net', 'setpriv', '--pdeathsig', 'KILL', 'sleep', 'infinity']);
     const ownNetwork = await readlink('/proc/self/ns/net');
     await until('the router has its own network', async () => await readlink(`/proc/${cloud.router.pid}/ns/net`) !== ownNetwork);
@@ -30,6 +33,7 @@ export class Cloud {
       openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=authority -keyout ca.key -out ca.crt 2>/dev/null`);
     cloud.shared = first.folder;
     await Promise.all(numbers.map((number) => cloud.#prepare(number, balancer)));
+    await Promise.all([...cloud.machines.values()].map(install ?? ((machine) => machine.dpkg('--install new.deb'))));
     return cloud;
   }
 
@@ -59,7 +63,6 @@ export class Cloud {
       echo 'StrictHostKeyChecking accept-new' >/etc/ssh/ssh_config.d/new.conf
       rm -f /run/nologin
       systemctl start ssh`);
-    await machine.dpkg('--install new.deb');
   }
 
   /** Gives a balancer a certificate with so many days left of 90. */

@@ -91,7 +91,8 @@ void Machines::ask_password(const std::string& host) {
 
 Outcome Machines::run(const std::string& host, const std::string& script, bool shares_output) const {
   const Login& login = logins_.at(host);
-  Subprocess subprocess{words_for(host), "{\ncd /\n" + script + "\n} </dev/null\n"};
+  // The archive is installed in /usr/local, which sudo leaves out of PATH on some systems.
+  Subprocess subprocess{words_for(host), "{\ncd /\nPATH=$PATH:/usr/local/bin\n" + script + "\n} </dev/null\n"};
   subprocess.shares_output = shares_output;
   std::vector<std::string>& words = subprocess.words;
   if (login.root == Root::by_sudo) words.insert(words.end(), {"sudo", "-n"});

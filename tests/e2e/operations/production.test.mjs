@@ -223,8 +223,8 @@ it('one server with TLS grows to three, with host names and IPv6', async () => {
 });
 
 it('a school goes from an empty server to the first class link', async () => {
-  const [build, install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
-  assert.deepEqual([build, more], ['scripts/package\n', []]);
+  const [install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
+  assert.deepEqual(more, []);
   assert.ok(install.includes(`inkmesh_${version}_amd64.deb`));
   const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts; HOME=$PWD\n${install.trimEnd()} --yes`);
   assert.match(output, /No problems/);
