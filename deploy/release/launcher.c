@@ -31,11 +31,12 @@ static char* in_library_folder(const char* self, const char* name) {
 int main(int argc, char** argv) {
   const char* const called =
       (const char*)getauxval(AT_EXECFN);  // NOLINT(performance-no-int-to-ptr): the kernel passes a pointer
-  const char* const self = realpath(called, NULL);
+  char* const self = realpath(called, NULL);
   if (self == NULL) fail("find", called);
   char* const loader = in_library_folder(self, "ld.so");
   // The loader replaces $ORIGIN by the program's folder. That folder's path might contain a colon, which would split it.
-  char* const words[] = {loader, "--inhibit-cache", "--library-path", "$ORIGIN", in_library_folder(self, "inkmesh")};
+  // The first word is the name under which pidof and ps know the process.
+  char* const words[] = {self, "--inhibit-cache", "--library-path", "$ORIGIN", in_library_folder(self, "inkmesh")};
   const size_t count = sizeof words / sizeof *words;
 
   char** const arguments = (char**)calloc(count + (size_t)argc + 1, sizeof(char*));

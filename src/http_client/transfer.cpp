@@ -61,6 +61,8 @@ Authorities load_authorities() {
   load("SSL_CERT_FILE");
   const std::string folders = value_of("SSL_CERT_DIR");
   X509_STORE_load_path(found.store, folders.empty() ? X509_get_default_cert_dir() : folders.c_str());
+  // Debian's default is a link to this folder. Other systems lack that link.
+  if (folders.empty()) X509_STORE_load_path(found.store, "/etc/ssl/certs");
   return found;
 }
 

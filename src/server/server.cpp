@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <future>
 #include <stdexcept>
@@ -253,7 +254,11 @@ Server::Server(const ServerSettings& settings, ServerSink sink, HttpFiles files,
     try {
       listen();
     } catch (const std::system_error& error) {
-      throw std::runtime_error("cannot listen on " + format_address(address) + ": " + error.code().message());
+      const char* const remedy = error.code().value() != EACCES
+                                     ? ""
+                                     : ". For a port below 1024, run the service inkmesh@NODE, or lower the sysctl "
+                                       "net.ipv4.ip_unprivileged_port_start";
+      throw std::runtime_error("cannot listen on " + format_address(address) + ": " + error.code().message() + remedy);
     }
   };
   std::optional<Listening> admin;

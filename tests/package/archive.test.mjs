@@ -91,6 +91,7 @@ it('`inkmesh dev` starts three nodes, which serve the board and share a stroke',
     await until('ws3 has the stroke', async () => (await httpGet('http://127.0.0.1:8083/channels/demo/strokes')).text.includes('the archive'));
     const { pid } = JSON.parse((await httpGet('http://127.0.0.1:8081/status')).text);
     assert.equal(await readFile(`/proc/${pid}/comm`, 'utf8'), 'inkmesh\n');
+    assert.ok((await readFile(`/proc/${pid}/cmdline`, 'utf8')).includes(`${HOME}/bin/inkmesh\0`), 'pidof finds it');
   } catch (error) {
     assert.fail(`${error.message}\n${dev.stdout}${dev.stderr}`);
   } finally {
@@ -143,6 +144,9 @@ webhooks: [{id: app, url: "https://app.test:8443/", secret_file: /hook.secret, e
     const untrusted = await run('env', inside('export', 'https://ws2.test:7002', 'drawing_named'));
     assert.equal(untrusted.code, 1);
     assert.match(untrusted.stderr, /SSL_CERT_FILE/);
+    const hash = await succeeds('openssl', ['x509', '-noout', '-hash', '-in', `${root}/tls.pem`]);
+    await write(`/etc/ssl/certs/${hash.trim()}.0`, await readFile(`${root}/tls.pem`, 'utf8'));
+    await inkmesh('export', 'https://ws2.test:7002', 'drawing_named');
   } catch (error) {
     assert.fail(`${error.message}\n${nodes.map(({ stderr }) => stderr).join('')}`);
   } finally {

@@ -22,7 +22,10 @@ async function install(machine) {
 it('a single node runs as a service, reloads, and keeps its strokes through an upgrade and a removal', async (test) => {
   const machine = await Machine.boot({ withPackages: false });
   test.after(() => machine.stop());
+  // As on Arch Linux.
+  await machine.inside('cd /usr/local; rm -rf man share/man; mkdir man; ln -s ../man share/man');
   await install(machine);
+  await machine.inside('test -L /usr/local/share/man');
   await machine.inside(commands('Run a single node instead'));
   await machine.inside(`echo '{"before":"the upgrade"}' | inkmesh draw http://127.0.0.1:8081 demo - && systemctl reload inkmesh@ws1`);
   const pid = () => machine.inside('systemctl show --value --property MainPID inkmesh@ws1');

@@ -12,6 +12,8 @@ const here = path.dirname(fileURLToPath(import.meta.url));
 const deploy = path.resolve(here, '../../deploy');
 const IMAGE = 'inkmesh-test';
 const NODE = ['node', '--config', '/etc/inkmesh/cluster.yaml', '--node', 'ws1'];
+/** Podman's default limits may exceed this machine's. */
+const RUN = ['run', '--rm', '--network', 'host', '--ulimit', 'nofile=1024:1024', '--ulimit', 'nproc=1024:1024'];
 
 let folder;
 let url;
@@ -54,14 +56,19 @@ it('runs in a container', async (test) => {
   const built = await podman('build', '--file', path.join(deploy, 'Containerfile'), '--tag', IMAGE, 'files');
   if (built.code === -1 || built.code === 127) return test.skip(`Left out: there is no podman (${built.stderr})`);
   assert.equal(built.code, 0, built.stderr);
-  const tried = await podman('run', '--rm', '--network', 'host', IMAGE, '--version');
+  const tried = await podman(...RUN, IMAGE, '--version');
   if (tried.code === 125 || tried.code === 126) return test.skip(`Left out: podman cannot run containers here (${tried.stderr.trim()})`);
   assert.match(tried.stdout, /^inkmesh /);
   const name = path.basename(folder);
-  const container = new Child('podman', ['run', '--rm', '--name', name, '--network', 'host',
-    '--volume', `${folder}/cluster.yaml:/etc/inkmesh/cluster.yaml:ro`, IMAGE, ...NODE]);
+  const container = new Child('podman', [...RUN, '--name', name, '--volume', `${folder}/cluster.yaml:/etc/inkmesh/cluster.yaml:ro`, IMAGE, ...NODE]);
   try {
     await check();
+    // A restore reads a store through a temporary copy.
+    const copied = await podman('cp', `${name}:/var/lib/inkmesh/ws1`, 'old');
+    assert.equal(copied.code, 0, copied.stderr);
+    await run('chown', ['-R', '10001', path.join(folder, 'old')]);
+    const restored = await podman(...RUN, '--volume', `${folder}/old:/old:ro`, IMAGE, 'restore', '/old', url);
+    assert.equal(restored.code, 0, restored.stderr);
   } finally {
     await podman('stop', name);
     await container.exited;
@@ -78,7 +85,7 @@ it('has every file that the program needs, and the node runs without root', asyn
   const root = path.join(folder, 'files/root');
   const node = new Child('unshare', ['--mount', 'sh', '-ec', `
     cp '${folder}/cluster.yaml' '${root}/etc/inkmesh/'
-    mkdir '${root}/proc' '${root}/var'
+    mkdir '${root}/proc'
     cp -r '${folder}/files/state' '${root}/var/lib'
     chown -R 10001:10001 '${root}/var/lib'
     mount --rbind /proc '${root}/proc'
@@ -88,6 +95,10 @@ it('has every file that the program needs, and the node runs without root', asyn
     // Commands load more libraries than a node does.
     const status = await run('chroot', [root, '/usr/bin/inkmesh', 'status', url]);
     assert.match(status.stdout, /ws1/, status.stderr);
+    // A restore reads a store through a temporary copy.
+    const restored = await run('sh', ['-ec', `cp -a '${root}/var/lib/inkmesh/ws1' '${root}/old'
+      env -u TMPDIR chroot --userspec=10001:10001 '${root}' /usr/bin/inkmesh restore /old ${url}`]);
+    assert.equal(restored.code, 0, restored.stderr);
   } catch (error) {
     assert.fail(`${error.message}\n${node.stderr}`);
   } finally {

@@ -62,7 +62,7 @@ class WorkingCopy {
     const char* const chosen = std::getenv("TMPDIR");
     // /tmp may be in memory.
     const std::string parent = chosen != nullptr && *chosen != 0 ? chosen : "/var/tmp";
-    const std::string remedy = ". Set TMPDIR to a folder with more room";
+    const std::string remedy = ". Set TMPDIR to a writable folder with room for it";
     remove_abandoned_copies(parent);
     std::string name = parent + "/" + std::string(kCopyPrefix) + "XXXXXX";
     if (mkdtemp(name.data()) == nullptr)
