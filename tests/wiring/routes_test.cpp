@@ -50,7 +50,7 @@ std::map<std::string, YAML::Node> described_operations() {
   return operations;
 }
 
-const Route& route_of(const std::string& operation) {
+const Route& route_of(std::string_view operation) {
   const std::size_t space = operation.find(' ');
   return server::find_route(routes(), operation.substr(0, space), operation.substr(space + 1));
 }
