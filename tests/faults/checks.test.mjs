@@ -120,6 +120,21 @@ it('finds removed strokes that return or stay readable, lost strokes, and holes'
   assert.match(errors(kept, erased, removal), /readable/);
 });
 
+it('lets a removal miss its stroke only after a wrong clock, and only if it is unproven with an earlier time', () => {
+  const stroke = { origin: 'ws1~abc', seq: 1, ts: 500, data: 'erased' };
+  const errors = (name, ranges = [[1, 1]]) => {
+    const removals = new Removals(world);
+    removals.shapes = [{ data: 'erased', ack: stroke, write: acknowledged(), removal: acknowledged(), isPermanent: true }];
+    return removals.errorsOfHistory([stroke, { origin: 'ws2~def', seq: 1, removes: { [name]: ranges } }], checker.tick()).join();
+  };
+  assert.match(errors('abc-499~unproven'), /promise 8/);
+  checker.hadWrongClock = true;
+  assert.equal(errors('abc-499~unproven'), '');
+  assert.match(errors('abc-500~unproven'), /promise 8/);
+  assert.match(errors('bc-499~unproven'), /promise 8/);
+  assert.match(errors('abc-499~unproven', [[2, 9]]), /promise 8/);
+});
+
 it('finds a note that has lost a stroke, or that nobody deleted', async () => {
   const note = { channel: 'n', writes: [acknowledged(), checker.newWrite('test')] };
   const read = (...reply) => found(new Notes(world).read({ ...startNode(), call: answer(...reply) }, note));

@@ -23,6 +23,7 @@ export class FaultChecker extends Checker {
     this.restoredTo = Infinity; // after the loss of all disks: the tick at which the backup began
     this.losses = []; // {at, backupBegan}: the ticks of each loss of `ack` or more disks, and of the backup before it
     this.forgetful = new Set(); // nodes that may have lost strokes which clients saw before any acknowledgement
+    this.hadWrongClock = false;
     this.writes = {}; // kind -> the number of acknowledged writes
   }
 

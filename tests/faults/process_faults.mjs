@@ -42,6 +42,7 @@ export const PROCESSES = {
       const host = world.host(fault.node);
       fault.before = host.counters().clockReads;
       fault.doubts = watchReasons(host, /clock/);
+      world.checker.hadWrongClock = true;
       host.stepClock(fault.ms);
     },
     async heal(world, fault) {

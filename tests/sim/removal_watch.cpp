@@ -91,7 +91,7 @@ SimUs RemovalWatch::numbered_at(const Stroke& stroke) const {
   return numbered_at_.at({stroke.channel, stroke.origin, stroke.seq});
 }
 
-/// "Erasing in a partition" in docs/reference/reliability.md has the exceptions for other clocks.
+/// "Erasing in a partition" in docs/guarantees/erasing.md has the exceptions for other clocks.
 bool RemovalWatch::has_true_clocks() const {
   return world_.options().clock_skew_ms_max == 0 && world_.options().clock_jump_every_us == 0;
 }

@@ -185,6 +185,24 @@ TEST(UnprovenRemovals, TheOriginsClockDecides) {
   }
 }
 
+/// The two limits in docs/guarantees/erasing.md that outlast a wrong clock, and their remedy.
+TEST(UnprovenRemovals, AfterAWrongClockTheStrokeCanReappearAndIsErasedAgain) {
+  for (const bool was_ahead : {false, true}) {
+    Lesson lesson;
+    lesson.world.node(0).set_clock_offset(was_ahead ? 30'000 : -30'000);
+    lesson.draw(1, 2_s);
+    if (!was_ahead) lesson.cut_off_teacher();
+    lesson.world.node(0).set_clock_offset(0);
+    lesson.world.run_for(2_s);
+    lesson.cut_off_teacher();
+    lesson.draw(1, 1_s);
+    lesson.erase(1, lesson.of_teacher({2, 2}));
+    lesson.expect_everywhere({1, 2}, {1, 2});
+    lesson.erase(1, lesson.of_teacher({2, 2}));
+    lesson.expect_everywhere({1}, {1, 2});
+  }
+}
+
 TEST(UnprovenRemovals, TheyWaitThroughEvictionAndRestarts) {
   for (const bool restarts : {false, true}) {
     Options options = calm(3, 3, 2);

@@ -12,6 +12,16 @@ const TURN_MS = 15_000;
 const isRemoved = ({ origin, seq }, removals) =>
   removals.some((removes) => removes[origin]?.some(([first, last]) => first <= seq && seq <= last));
 
+/** The ranges that removals list as unproven, each with the latest `ts` that it reaches. */
+function unprovenRanges(strokes) {
+  return strokes.flatMap(({ removes = {} }) =>
+    Object.entries(removes).flatMap(([name, ranges]) => {
+      const [, epoch, latest] = /^(\w+)-(\d+)~unproven$/.exec(name) ?? [];
+      return epoch ? ranges.map(([first, last]) => ({ epoch, first, last, latest: Number(latest) })) : [];
+    }),
+  );
+}
+
 /** The data that a reader paints. A stroke is hidden if any of its copies is removed. Each stroke of this workload has unique data. */
 function painted(strokes) {
   const removals = strokes.flatMap(({ removes }) => removes ?? []);
@@ -20,7 +30,7 @@ function painted(strokes) {
 }
 
 export class Removals extends Workload {
-  /** {data, write, ack, removal, isPermanent} */
+  /** {data, write, ack, removal, isPermanent, isMissed} */
   shapes = [];
 
   start() {
@@ -66,6 +76,19 @@ export class Removals extends Workload {
     }
   }
 
+  /** Finds the shapes that their removal has missed because of a wrong clock ("Erasing in a partition" in docs/guarantees/erasing.md). */
+  #noteMissed(strokes) {
+    if (!this.checker.hadWrongClock) return;
+    for (const { epoch, first, last, latest } of unprovenRanges(strokes)) {
+      const isListed = ({ origin, seq }) => origin.endsWith(`~${epoch}`) && first <= seq && seq <= last;
+      for (const shape of this.shapes) shape.isMissed ||= shape.removal && isListed(shape.ack) && shape.ack.ts > latest;
+    }
+  }
+
+  #isGone({ removal, isMissed }, asked) {
+    return this.checker.isDue(removal, asked) && !isMissed;
+  }
+
   /** What is wrong with the strokes of a reader that must know all writes acknowledged before the tick `asked`. */
   errorsOfPicture(strokes, asked) {
     const errors = [];
@@ -76,10 +99,11 @@ export class Removals extends Workload {
         errors.push(`${origin} ${first ?? seq} came, ${next} was expected (promise 1)`);
       cursor[origin] = seq;
     }
+    this.#noteMissed(strokes);
     const picture = painted(strokes);
-    for (const { data, write, removal } of this.shapes) {
-      if (this.checker.isDue(removal, asked) && picture.has(data))
-        errors.push(`the removed ${data} is painted (promise 8)`);
+    for (const shape of this.shapes) {
+      const { data, write, removal } = shape;
+      if (this.#isGone(shape, asked) && picture.has(data)) errors.push(`the removed ${data} is painted (promise 8)`);
       if (this.checker.isDue(write, asked) && !removal && !picture.has(data))
         errors.push(`${data} is missing (promise 3)`);
     }
@@ -88,19 +112,17 @@ export class Removals extends Workload {
 
   /** A complete history must also lack the data of permanently removed strokes. */
   errorsOfHistory(strokes, asked) {
+    const errors = this.errorsOfPicture(strokes, asked);
     const served = new Set(strokes.map(({ data }) => data));
-    const readable = this.shapes.filter(
-      ({ data, removal, isPermanent }) => isPermanent && this.checker.isDue(removal, asked) && served.has(data),
-    );
-    return [
-      ...this.errorsOfPicture(strokes, asked),
-      ...readable.map(({ data }) => `the permanently removed ${data} is readable`),
-    ];
+    const readable = this.shapes.filter((shape) => shape.isPermanent && this.#isGone(shape, asked) && served.has(shape.data));
+    return [...errors, ...readable.map(({ data }) => `the permanently removed ${data} is readable`)];
   }
 
   async #read(host) {
     const asked = this.checker.tick();
     const { strokes, complete } = await this.world.readHistory(host, CHANNEL);
+    // Compaction may drop a removal before any history is complete.
+    if (!complete) this.#noteMissed(strokes ?? []);
     const errors = complete ? this.errorsOfHistory(strokes, asked) : [];
     if (errors.length > 0)
       this.checker.violation(`complete history of ${CHANNEL} at ${host.id}: ${errors.slice(0, 3).join('; ')}`, {
