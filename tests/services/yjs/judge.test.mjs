@@ -272,11 +272,24 @@ async function asPassedOn(update) {
   return isRegular ? update : tool.ask('m', [update]);
 }
 
+/**
+ * Whether a struct begins with clocks that the document has, and continues beyond them. Yjs throws if those clocks were in a deleted type, and the
+ * struct claims another place. A node cannot tell: see docs/guarantees/security.md.
+ * @param {Uint8Array} update @param {Map<number, number>} vector
+ */
+function crossesEnd(update, vector) {
+  return Y.decodeUpdate(update).structs.some(({ id, length }) => {
+    const end = vector.get(id.client) ?? 0;
+    return id.clock < end && end < id.clock + length;
+  });
+}
+
 test('an accepted update does no harm to a client', async () => {
   let accepted = 0;
   for (let seed = firstSeed; seed < firstSeed + rounds / 10; ++seed) {
     const { updates, random } = editedBySeveral(seed);
     const whole = Y.mergeUpdates(updates);
+    const vector = Y.parseUpdateMeta(whole).to;
     const changed = [...updates, whole].flatMap((update) => Array.from({ length: 10 }, () => broken(update, random)));
     const answers = await Promise.allSettled(changed.map(asPassedOn));
     for (const [i, answer] of answers.entries()) {
@@ -285,7 +298,9 @@ test('an accepted update does no harm to a client', async () => {
       const update = answer.value;
       const hex = Buffer.from(changed[i]).toString('hex');
       assert.doesNotThrow(() => docOf([update]), `YJS_SEED=${seed} ${hex}`);
-      assert.doesNotThrow(() => docOf([whole, update]), `a loaded document, YJS_SEED=${seed} ${hex}`);
+      // A client that loads the document gets each clock once.
+      const loaded = crossesEnd(update, vector) ? [await tool.ask('c', [whole, update])] : [whole, update];
+      assert.doesNotThrow(() => docOf(loaded), `a loaded document, YJS_SEED=${seed} ${hex}`);
     }
   }
   assert.ok(accepted > rounds, `${accepted} were accepted`);
