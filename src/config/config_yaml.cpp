@@ -553,7 +553,11 @@ ClusterConfig load_cluster(const std::string& path) {
   std::string text(kFileBytesMax + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   // A short file sets eofbit and failbit. badbit alone means that reading failed (a folder, a broken disk).
-  if (in.bad() || (in.gcount() == 0 && !in.eof())) throw refuse("cannot be read: " + std::string(std::strerror(errno)));
+  if (in.bad() || (in.gcount() == 0 && !in.eof())) {
+    const int error = errno;
+    throw refuse("cannot be read: " + std::string(std::strerror(error)) +
+                 (error == EISDIR ? ". Name the cluster file in it, such as cluster.yaml" : ""));
+  }
   text.resize(static_cast<std::size_t>(in.gcount()));
   ClusterConfig config = parse_cluster(text, path);
   Mistakes mistakes = unprotected(config);

@@ -351,7 +351,8 @@ TEST(ConfigYaml, AnUnreadableFileIsReported) {
     return "accepted";
   };
   EXPECT_EQ(mistakes("/nowhere/cluster.yaml"), "/nowhere/cluster.yaml: cannot be opened: No such file or directory");
-  EXPECT_EQ(mistakes("/tmp"), "/tmp: cannot be read: Is a directory");
+  EXPECT_EQ(mistakes("/tmp"),
+            "/tmp: cannot be read: Is a directory. Name the cluster file in it, such as cluster.yaml");
   EXPECT_EQ(mistakes("/dev/zero"), "/dev/zero:1: longer than 1 MiB: this is no cluster file");
   EXPECT_EQ(mistakes("/dev/null"), "/dev/null:1: empty; expected the key nodes");
 }
