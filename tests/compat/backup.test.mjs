@@ -13,6 +13,9 @@ import { passAsOriginals } from './in_place.mjs';
 import { format4, latest, unpack, withPrograms, withoutReleased } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
+/** A backup drops history by the calendar, and the kept stores get older every day. */
+const KEEP_HISTORY = '[{channels: "*", history_days: 36500}]';
+
 /** Gaps have no time to sort by. */
 const pictureOf = ({ strokes }) =>
   drawn(strokes.map((stroke) => ({ ts: 0, ...stroke }))).map(({ origin, seq, ts, client, user, op, data }) => ({
@@ -58,7 +61,8 @@ for (const release of withPrograms) {
   const keptBackup = path.join(release.folder, 'backup.tar.xz');
 
   it(`the stores of ${release.name} are backed up whole, and a backup of then continues`, async (test) => {
-    const cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 2, ack: 2, storage: STORAGE } });
+    const settings = { replicas: 2, ack: 2, storage: STORAGE, keep: KEEP_HISTORY };
+    const cluster = await Cluster.create({ timerScale: 10, settings });
     test.after(() => cluster.stop());
     const folder = path.join(cluster.folder, 'backup');
     const isKept = existsSync(keptBackup);

@@ -74,8 +74,10 @@ for (const [release, isUpgraded] of releases.flatMap((each) => (needsUpgrade(eac
       await whole();
       for (const node of cluster.nodes) {
         await until(`${node.id} has no problems`, async () => {
-          const { forks, damaged_records: damaged, problems } = await node.status();
-          assert.deepEqual([forks, damaged, problems], [0, 0, []]);
+          const { forks, damaged_records: damaged, problems, problem_codes: codes } = await node.status();
+          // The deletions of then become overdue, and a node whose upgrade is held back cannot rewrite its store.
+          const unexpected = problems.filter((_, at) => isUpgraded || codes[at] !== 'deleted_bytes_remain');
+          assert.deepEqual([forks, damaged, unexpected], [0, 0, []]);
           return true;
         });
       }
