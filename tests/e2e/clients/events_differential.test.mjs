@@ -84,9 +84,24 @@ class Drawing {
     return [{}, { cursor }, { since }, { last: random.whole(0, this.strokes.size) }, { live: true }];
   }
 
+  /** The keys of the strokes that these entries replace with gaps. Compaction may do that at any time to removals and removed strokes. */
+  compacted(entries) {
+    const written = [...this.strokes.values()];
+    const keys = new Set();
+    for (const { origin, seq: last, first = last, ts } of entries) {
+      for (let seq = first; seq < last || (seq === last && ts === undefined); ++seq) {
+        const key = keyOf({ origin, seq });
+        const isRemoved = written.some(({ removes }) => removes?.[origin]?.[0][0] === seq);
+        assert.ok(isRemoved || this.strokes.get(key).json === undefined, `${key} came as a gap`);
+        keys.add(key);
+      }
+    }
+    return keys;
+  }
+
   /** The strokes that every reader must get in the same form, in one order. */
-  comparable(strokes) {
-    return strokes.filter((stroke) => !this.expunged.has(keyOf(stroke)))
+  comparable(strokes, compacted) {
+    return strokes.filter((stroke) => !this.expunged.has(keyOf(stroke)) && !compacted.has(keyOf(stroke)))
       .map(({ origin, seq, ts, client, op, removes, json }) => ({ origin, seq, ts, client, op, removes, json: asOneLine(json) }))
       .sort((a, b) => a.origin.localeCompare(b.origin) || a.seq - b.seq);
   }
@@ -261,10 +276,11 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
     await untilAll('all readers have all strokes', readers, ({ cursor }) => Object.entries(drawing.cursor).every(([origin, seq]) => cursor[origin] === seq));
 
     for (const [webSocket, ...others] of groups) {
-      const received = drawing.comparable(webSocket.strokes);
+      const compacted = drawing.compacted([webSocket, ...others].flatMap(({ strokes }) => strokes));
+      const received = drawing.comparable(webSocket.strokes, compacted);
       const published = [...drawing.strokes.values()].filter(({ origin, seq }) => seq > (webSocket.first[origin] ?? 0));
-      assert.deepEqual(received, drawing.comparable(published), webSocket.name);
-      for (const reader of others) assert.deepEqual(drawing.comparable(reader.strokes), received, reader.name);
+      assert.deepEqual(received, drawing.comparable(published, compacted), webSocket.name);
+      for (const reader of others) assert.deepEqual(drawing.comparable(reader.strokes, compacted), received, reader.name);
     }
     const sum = (list, field) => list.reduce((total, one) => total + (one[field] ?? 0), 0);
     const counts = { 'cut WebSockets': sum(cutters, 'cuts'), 'cut responses': sum(readers, 'cuts'), 'polls on a kept connection': sum(readers, 'reuses') };
