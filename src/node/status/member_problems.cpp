@@ -117,17 +117,28 @@ void add_stranger(const CoreStatus& core, std::vector<Problem>& out) {
            "status before you stop it: it may have the only copies of strokes."});
 }
 
+/// A removal notice holds until its sender takes it back, or is no longer on the node list in force.
+std::vector<Problem> removal_problems(const ClusterConfig& config, const CoreStatus& core) {
+  const auto is_listed = [&config](const NodeId& node) { return find_node(config.nodes, node) != nullptr; };
+  const std::string removal =
+      core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
+      joined(core.removed_by) + ". ";
+  std::optional<Problem> change = list_change_problem(config, core);
+  if (change && is_listed(core.self) && std::none_of(core.removed_by.begin(), core.removed_by.end(), is_listed)) {
+    return {{ProblemCode::removed, removal + "Its own file no longer lists " + joined(core.removed_by) +
+                                       ", so this ends when the node list has changed."},
+            std::move(*change)};
+  }
+  return {{ProblemCode::removed,
+           removal + "Run inkmesh retire on its server, which gives the cluster any strokes that it lacks. To use the "
+                     "node again, add it to the cluster file on all servers instead, and reload."}};
+}
+
 }  // namespace
 
 std::vector<Problem> member_problems(const ClusterConfig& config, const CoreStatus& core) {
-  if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
-    return {{ProblemCode::removed,
-             core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
-                 joined(core.removed_by) +
-                 ". Run inkmesh retire on its server, which gives the cluster any strokes that it lacks. To use the "
-                 "node again, "
-                 "add it to the cluster file on all servers instead, and reload."}};
-  }
+  if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left)
+    return removal_problems(config, core);
   std::vector<Problem> out;
   if (auto change = list_change_problem(config, core)) out.push_back(std::move(*change));
   if (core.list_change.has_left()) return out;

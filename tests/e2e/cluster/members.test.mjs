@@ -9,6 +9,7 @@ import { BackgroundLoad } from '../support/background_load.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import * as merges from '../support/merges.mjs';
 import { run, until } from '../support/process.mjs';
 import { completeHistory, deleteChannel, eventually, logged, reloadAll, withoutProblems } from '../support/waits.mjs';
 
@@ -249,4 +250,29 @@ describe('a file with three of five nodes, applied by restarts', () => {
     await healthy(first);
     await assertStrokes(dead, 1);
   });
+});
+
+it('lets a removed node return although the node that told it is lost, and no other remembers that one', async (test) => {
+  const cluster = await merges.startCluster(test);
+  const becomesHealthy = (node) => merges.asAdmin(cluster, 0, 'status', node.http, '--wait', '55');
+  const [returning, lost, emptied] = cluster.nodes;
+  await merges.draw(returning, CHANNELS[0], 'kept');
+  await becomesHealthy(returning);
+  returning.configFile = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'old.yaml'));
+  await returning.kill();
+  await cluster.writeList([lost, emptied]);
+  await reloadAll([lost, emptied]);
+  await becomesHealthy(lost);
+  returning.start();
+  await reports(returning, /not in the cluster file of ws2, ws3.*add it to the cluster file on all servers/);
+
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  await emptied.removeData();
+  await cluster.writeList([returning, emptied]);
+  returning.configFile = undefined;
+  for (const node of [returning, emptied]) node.start();
+  await reports(returning, /no longer lists ws2[^]*inkmesh give-up URL ws2/);
+  await merges.asAdmin(cluster, 0, 'give-up', returning.http, 'ws2', '--yes');
+  await becomesHealthy(returning);
+  assert.deepEqual(await merges.dataIn(emptied, CHANNELS[0]), ['kept']);
 });

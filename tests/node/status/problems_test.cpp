@@ -253,6 +253,26 @@ TEST(Problems, ANodeThatWasRemovedWithoutAHandoffAsksToBeRetired) {
   EXPECT_THAT(problems_of(now), warns);
 }
 
+TEST(Problems, ARemovalThatNoNodeOfTheFileCanTakeBackShowsWhatTheChangeWaitsFor) {
+  ClusterConfig config;
+  config.nodes = {{"ws1", {}, {}, {}}, {"ws3", {}, {}, {}}};
+  Snapshot now = healthy();
+  const auto texts = [&] { return texts_of(problems(config, now)); };
+  const auto removal = HasSubstr("no longer lists ws2");
+  now.core.removed_by = {"ws2"};
+  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws2"}, {"ws2"}};
+  EXPECT_THAT(texts(), ElementsAre(removal, HasSubstr("inkmesh give-up URL ws2")));
+  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws3"}, {}};
+  EXPECT_THAT(texts(), ElementsAre(removal, HasSubstr("once ws3 can take part")));
+
+  const auto asks_to_be_retired = ElementsAre(HasSubstr("Run inkmesh retire on its server"));
+  now.core.removed_by = {"ws2", "ws3"};
+  EXPECT_THAT(texts(), asks_to_be_retired);
+  now.core.removed_by = {"ws2"};
+  config.nodes.erase(config.nodes.begin());
+  EXPECT_THAT(texts(), asks_to_be_retired);
+}
+
 TEST(Problems, TheEmptyStoreOfAJoiningNodeIsNoProblemOfItsOwn) {
   Snapshot now = healthy();
   now.core.list_change.stage = ListChangeStatus::Stage::joining;

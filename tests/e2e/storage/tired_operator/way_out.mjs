@@ -33,7 +33,7 @@ async function mend(site, list) {
     const node = list[i];
     if (id && id !== clusterId) {
       await setAside(site, node);
-    } else if (['left', 'dropped'].includes(change.stage) || removedBy.length > 0) {
+    } else if (['left', 'dropped'].includes(change.stage) || list.some((member) => removedBy.includes(member.id))) {
       site.note(`restart ${node.id}, which has left`);
       await node.stop();
     } else if (change.missing.length > 0) {
