@@ -64,7 +64,7 @@ export async function insist(operator, { args, server, interruptions, isOver }) 
     const wasInterrupted = interruption && (await interrupt(operator, command, { name, interruption, server }));
     const result = await command.result;
     const { code, signal, output } = result;
-    if (code === 0) return operator.injector.report(output.split('\n').find((line) => /(gave|needed) /.test(line)));
+    if (code === 0) return operator.injector.report(output.split('\n').find((line) => /(gave|needed) /.test(line)) ?? `inkmesh ${name} has ended`);
     const isExcused = code === 1 ? wasInterrupted || !isCalm : wasInterrupted && FATAL.includes(interruption) && signal === 'SIGKILL';
     const when = isCalm && !wasInterrupted ? 'without any fault' : 'during a fault';
     if (!isExcused) throw new Stuck(`inkmesh ${name} ${rest.join(' ')} ended with ${code ?? signal} ${when}: ${output}`);

@@ -93,6 +93,7 @@ export const ROLLBACKS = {
 
   snapshot: afterKill({
     summary: 'SIGKILL, then its disk is set back to a snapshot; it starts without --restored',
+    needsWitness: true,
     async beforeRound({ lab }, { node }) {
       const { disk, image } = lab.places.get(node);
       // One shell, so that an interrupted run leaves no frozen file system.
