@@ -7,6 +7,7 @@ inkmesh_test(test_wire LABELS wire short
     client_encode_test.cpp
     client_hostile_test.cpp
     client_parse_test.cpp
+    falsifier_test.cpp
     fuzz_seeds_test.cpp
     json_scanner_test.cpp
     mesh_codec_test.cpp

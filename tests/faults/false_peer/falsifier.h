@@ -147,18 +147,26 @@ class Falsifier {
       }
     }
   }
-  /// The wire format has one channel, origin and first number for a whole run.
   void walk(std::string_view field, StrokeRun& run) {
     kinds_.insert(typeid(run));
     const StrokePtr original = run.strokes.front();
     walk(field, run.strokes);
     walk(field, run.repair);
     if (run.strokes.empty()) run.strokes = {original};
-    Seq next = first_seq(*run.strokes.front());
-    for (StrokePtr& stroke : run.strokes) {
+    make_run(run.strokes);
+  }
+  void walk(std::string_view /*field*/, GivenLog& log) {
+    kinds_.insert(typeid(log));
+    walk_fields(log);
+    if (!log.strokes.empty()) make_run(log.strokes);
+  }
+  /// The wire format has one channel, origin and first number for a whole run.
+  static void make_run(Strokes& strokes) {
+    Seq next = first_seq(*strokes.front());
+    for (StrokePtr& stroke : strokes) {
       Stroke copy = *stroke;
-      copy.channel = run.channel();
-      copy.origin = run.origin();
+      copy.channel = strokes.front()->channel;
+      copy.origin = strokes.front()->origin;
       copy.seq = next + (copy.seq - std::min(copy.seq, first_seq(copy)));
       if (copy.gap) copy.gap = std::make_shared<const Gap>(Gap{next, copy.gap->running_hash, copy.gap->ops});
       next = copy.seq + 1;
@@ -206,9 +214,13 @@ class Falsifier {
     if constexpr (!std::is_class_v<Value>) {
       if (is_target()) value = static_cast<Value>(pick({0, 1, 2, 3, 15, 16}));
     } else if constexpr (!std::is_empty_v<Value>) {
-      std::string_view names = field_names(value);
-      std::apply([&](const auto&... each) { (this->walk_field(names, each), ...); }, fields(value));
+      walk_fields(value);
     }
+  }
+  template <class Value>
+  void walk_fields(Value& value) {
+    std::string_view names = field_names(value);
+    std::apply([&](const auto&... each) { (this->walk_field(names, each), ...); }, fields(value));
   }
   /// Takes the field's name from the front of `names`.
   template <class Value>
