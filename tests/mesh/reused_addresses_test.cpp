@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -25,7 +26,7 @@ class ReusedAddresses : public ::testing::TestWithParam<bool> {
       start(node.id);
   }
   void SetUp() override {
-    ASSERT_TRUE(bench.gossip_arrives("ws2", "ws1") && bench.gossip_arrives("ws3", "ws1"));
+    ASSERT_TRUE(gossip_arrives("ws2") && gossip_arrives("ws3"));
   }
 
   void give_key(NodeSettings& node) {
@@ -46,6 +47,18 @@ class ReusedAddresses : public ::testing::TestWithParam<bool> {
   void set_peers(std::vector<NodeId> peers) {
     bench.mesh("ws1").send(SetPeers{std::move(peers), 1});
   }
+  /// All nodes gossip meanwhile, as real ones do. Otherwise ws1 would connect to the silent ones again, and could miss a heartbeat.
+  bool until(const std::function<bool()>& done) {
+    return bench.until([&] {
+      for (const auto& [id, process] : bench.processes)
+        process->mesh->send(SendGossip{heartbeat(id, 1)});
+      return done();
+    });
+  }
+  bool gossip_arrives(const NodeId& from) {
+    const std::size_t before = bench.heartbeats("ws1", from);
+    return until([&] { return bench.heartbeats("ws1", from) > before; });
+  }
   /// Sends one heartbeat and another one behind it, and returns how often ws1 got the first.
   std::size_t copies_of_a_heartbeat(const NodeId& from) {
     const auto copies = [&](std::uint64_t version) {
@@ -57,7 +70,7 @@ class ReusedAddresses : public ::testing::TestWithParam<bool> {
     version_ += 2;
     bench.mesh(from).send(SendGossip{heartbeat(from, version_)});
     bench.mesh(from).send(SendGossip{heartbeat(from, version_ + 1)});
-    EXPECT_TRUE(bench.until([&] { return copies(version_ + 1) > 0; })) << "gossip of " << from << " was lost";
+    EXPECT_TRUE(until([&] { return copies(version_ + 1) > 0; })) << "gossip of " << from << " was lost";
     return copies(version_);
   }
 
@@ -66,20 +79,20 @@ class ReusedAddresses : public ::testing::TestWithParam<bool> {
  private:
   std::map<NodeId, access::NodeKey> keys_;
   int starts_ = 0;
-  std::uint64_t version_ = 1'000'000'000;  ///< above those of gossip_arrives()
+  std::uint64_t version_ = 1'000'000'000;  ///< above that of until()
 };
 
 TEST_P(ReusedAddresses, ANewNodeStaysHeardWhenTheOldOneAtItsAddressLeavesAndReturns) {
   replace_third("ws4");
   set_peers({"ws2", "ws3", "ws4"});
-  ASSERT_TRUE(bench.gossip_arrives("ws4", "ws1"));
+  ASSERT_TRUE(gossip_arrives("ws4"));
   EXPECT_EQ(copies_of_a_heartbeat("ws4"), 1U);
   set_peers({"ws2", "ws4"});
   EXPECT_EQ(copies_of_a_heartbeat("ws4"), 1U);
 
   replace_third("ws3");
   set_peers({"ws2", "ws3", "ws4"});
-  ASSERT_TRUE(bench.gossip_arrives("ws3", "ws1"));
+  ASSERT_TRUE(gossip_arrives("ws3"));
   set_peers({"ws2", "ws3"});
   EXPECT_EQ(copies_of_a_heartbeat("ws3"), 1U);
   EXPECT_EQ(copies_of_a_heartbeat("ws2"), 1U);
@@ -89,7 +102,7 @@ TEST_P(ReusedAddresses, ANameMayStandForTheAddressOfANodeThatLeaves) {
   bench.config.nodes[2].gossip.advertise.host = "localhost";
   replace_third("ws4");
   set_peers({"ws2", "ws3", "ws4"});
-  ASSERT_TRUE(bench.gossip_arrives("ws4", "ws1"));
+  ASSERT_TRUE(gossip_arrives("ws4"));
   set_peers({"ws2", "ws4"});
   EXPECT_EQ(copies_of_a_heartbeat("ws4"), 1U);
 }
@@ -103,7 +116,7 @@ TEST_P(ReusedAddresses, TwoNodesMaySwapTheirAddresses) {
   start("ws3");
   bench.mesh("ws1").apply(bench.config.nodes, nullptr);
   bench.seen.erase("ws1");
-  ASSERT_TRUE(bench.gossip_arrives("ws2", "ws1") && bench.gossip_arrives("ws3", "ws1"));
+  ASSERT_TRUE(gossip_arrives("ws2") && gossip_arrives("ws3"));
   EXPECT_EQ(copies_of_a_heartbeat("ws2"), 1U);
   EXPECT_EQ(copies_of_a_heartbeat("ws3"), 1U);
 }
