@@ -159,6 +159,8 @@ void Faults::back_up() {
   const NodeIndex node = any_node();
   world_.note(world_.node(node).id() + "'s store is backed up");
   backups_[node] = world_.node(node).store().backup();
+  for (NodeIndex peer = 0; peer < world_.size(); ++peer)
+    witnessed_at_backup_[{node, peer}] = world_.node(peer).state().node(world_.node(node).id()).witnessed.commits;
 }
 
 void Faults::set_back(NodeIndex index) {
@@ -167,7 +169,10 @@ void Faults::set_back(NodeIndex index) {
   store::MemoryStore snapshot;
   snapshot.restore(*backups_[index]);
   for (NodeIndex peer = 0; peer < world_.size(); ++peer) {
-    if (peer != index && world_.node(peer).state().node(node.id()).witnessed.commits <= snapshot.position()) return;
+    const std::uint64_t witnessed = world_.node(peer).state().node(node.id()).witnessed.commits;
+    // A higher count from before the backup is that of an earlier disk, and tells nothing of the lost writes.
+    const bool is_witness = witnessed > snapshot.position() && witnessed != witnessed_at_backup_.at({index, peer});
+    if (peer != index && !is_witness) return;
   }
   has_set_back_ = true;
   world_.set_back(index, *backups_[index]);

@@ -1,7 +1,10 @@
 // The faults of the first phase, at times and places that the options and the seed decide.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "options.h"
@@ -48,7 +51,9 @@ class Faults {
   const Options& options_;
   Random random_;
   std::vector<std::shared_ptr<const store::MemoryStore::Backup>> backups_;  ///< the latest of each node
-  unsigned lost_ = 0;                                                       ///< strokes
+  /// By node and peer: the commit of the node that the peer knew of at the time of that backup.
+  std::map<std::pair<NodeIndex, NodeIndex>, std::uint64_t> witnessed_at_backup_;
+  unsigned lost_ = 0;  ///< strokes
   bool has_set_back_ = false;
   bool over_ = false;
 };
