@@ -40,7 +40,7 @@ function claimsOf(token) {
 
 /**
  * `parts` has the spellings of each part of the command line, in which `{name}` is a new channel or file. `prepare()` fills that, and
- * `effect` reads it afterwards. `shown()` returns the part of the output that must be equal.
+ * `effect` reads it afterwards. `shown()` gets the output without its times and origins, and returns the part that must be equal.
  */
 const COMMANDS = [
   {
@@ -107,7 +107,7 @@ const COMMANDS = [
       json: [[], '--json'],
     },
     // Deletions pass every prefix, and reach the feed a moment later.
-    shown: (text) => comparable(text).split('\n').filter((line) => !line.includes('deleted')),
+    shown: (text) => text.split('\n').filter((line) => !line.includes('deleted')),
   },
   {
     command: 'token',
@@ -125,7 +125,6 @@ const COMMANDS = [
       signing: [[], ['--key', '{folder}/k1.secret', '--audience', 'inkmesh', '--ttl', '1h'], ['--key', '']],
       check: [['--check', '{token}', '--config', '{folder}/cluster.yaml']],
     },
-    shown: (text) => text.replace(/expires in \d+/, ''),
   },
   {
     command: 'revoke',
@@ -183,12 +182,12 @@ async function runCommand(side, words, name) {
   return code === 0 ? { call, stdout } : { call, error: `${code} ${stderr}${stdout}` };
 }
 
-async function callCommand(side, { command, prepare, effect, shown = comparable }, values, name) {
+async function callCommand(side, { command, prepare, effect, shown = String }, values, name) {
   await prepare?.(side, name);
   const { call, error, stdout } = await runCommand(side, [command, ...Object.values(values)], name);
   if (error) return { call, error };
   const stored = effect && withoutAuthors(await side.stored(effect.replace('{name}', name)));
-  return { call, stdout: shown(stdout), stored, wroteFile: existsSync(path.join(side.folder, name)) };
+  return { call, stdout: shown(comparable(stdout)), stored, wroteFile: existsSync(path.join(side.folder, name)) };
 }
 
 /** Waits until a started program serves `url`, asks `probe()`, and stops the program. */
@@ -263,7 +262,7 @@ function checkFiles(side, { keyFile, claims, settings }) {
     const { error } = await runCommand(side, ['check', configFile, '--node', 'ws1']);
     if (error) return { call, error };
     const checked = await runCommand(side, ['token', '--check', tokenFor(algorithm, claims), '--config', configFile]);
-    return { call, error: checked.error, stdout: checked.stdout?.replace(/expires in \d+/, '') };
+    return { call, error: checked.error, stdout: comparable(checked.stdout ?? '') };
   });
 }
 

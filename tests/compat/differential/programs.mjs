@@ -13,8 +13,9 @@ import { Comparison, variations } from './comparison.mjs';
 class Side {
   #agent = new http.Agent({ keepAlive: true, timeout: 5_000 });
 
-  constructor({ version, program }) {
-    Object.assign(this, { version, program });
+  /** `ttl`: the lifetime of its token, in seconds. */
+  constructor({ version, program }, ttl) {
+    Object.assign(this, { version, program, ttl });
   }
 
   async start(nodes) {
@@ -23,7 +24,7 @@ class Side {
     this.folder = this.cluster.folder;
     this.issuer = await Issuer.create(this.folder);
     this.cluster.settings.auth = { keys: `[${this.issuer.yaml}]`, anonymous: '{"open_*": write}' };
-    this.token = this.cluster.adminToken = this.issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
+    this.token = this.cluster.adminToken = this.issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' }, ttl: this.ttl });
     await this.cluster.writeConfig();
     [this.node] = this.cluster.nodes;
     for (const node of this.cluster.nodes) Object.assign(node, { program: this.program }).start();
@@ -87,10 +88,14 @@ export const comparable = (text) =>
     .replace(/("ts":\d+),"size":\d+/g, '$1')
     .replace(/~\w{8}/g, '~ORIGIN')
     .replace(/"(ts|version|token_expires_in_s)":("\w+"|\d+)/g, '"$1":0')
+    .replace(/expires in \d+/g, 'expires in N')
     .replace(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?/g, (time) => (time.startsWith('22') || time.startsWith('2020') ? time : 'TIME'));
 
-/** The releases, and today's program as the last one. */
-export const allSides = () => [...withPrograms, { version: 'today', program: inkmesh }].map((each) => new Side(each));
+/**
+ * The releases, and today's program as the last one. Their tokens expire ten minutes apart, so a test that compares the time left fails in
+ * every run, and not only when a second ends between two calls.
+ */
+export const allSides = () => [...withPrograms, { version: 'today', program: inkmesh }].map((each, i) => new Side(each, 3600 + 600 * i));
 
 /** The lines of the releases' names.txt that match, as their first group. */
 export async function releasedNames(pattern) {

@@ -112,7 +112,7 @@ const PACKAGES = ['client', 'excalidraw', 'socketio'].map((name) => `inkmesh-${n
 
 /**
  * `target` has the spellings of a call, in which `{name}` is a new channel or room. `prepare()` fills that, and `effect` reads it afterwards.
- * `shown()` returns the part of an answer that must be equal.
+ * `shown()` gets an answer without its times and origins, and returns the part that must be equal.
  */
 const ROUTES = [
   {
@@ -208,7 +208,7 @@ const ROUTES = [
     query: QUERIES,
     headers: [...HEADERS, { 'last-event-id': '{}' }, { 'last-event-id': '' }],
     // 1.0 has added `before`.
-    shown: (text) => comparable(text.replace(/,"before":(null|"[^"]*")/, '')).split('\n').filter((line) => /^(data|id):/.test(line)),
+    shown: (text) => text.replace(/,"before":(null|"[^"]*")/, '').split('\n').filter((line) => /^(data|id):/.test(line)),
   },
   { method: 'GET', target: ['/access', '/access?channel=open_1', '/access?room=fixed'], query: QUERIES, headers: HEADERS },
   { method: 'GET', target: ['/welcome'], query: QUERIES, headers: HEADERS, shown: (text) => ({ ...JSON.parse(text), client: '' }) },
@@ -239,7 +239,8 @@ async function callRoute(side, route, { target, query, headers, body = '' }, nam
   const { status, headers: answered, text } = await side.request(route.method, full, sent);
   const call = `${route.method} ${full.slice(0, 200)} ${JSON.stringify(sent.headers)} ${typeof body === 'string' ? sent.body : '(bytes)'}`;
   if (status >= 400) return { call, error: `${status} ${text}` };
-  const outcome = { call, status, type: answered['content-type'], body: text === '' ? '' : (route.shown ?? comparable)(text) };
+  const { shown = String } = route;
+  const outcome = { call, status, type: answered['content-type'], body: text === '' ? '' : shown(comparable(text)) };
   if (route.effect) outcome.effect = await side.stored(filled(route.effect));
   if (route.revokes) {
     const authorization = `Bearer ${side.issuer.token({ '*': 'read' }, { sub: name, jti: name, iat: 1 })}`;
