@@ -103,6 +103,8 @@ sim_run(sim liar_clock 200380 1 --liar)
 sim_run(sim liar_retry 17704 1 --liar)
 # A peer remembers a high count of commits from a node's earlier disk, which makes it no witness of a rollback.
 sim_run(sim earlier_disk 70360 1)
+# All nodes crash just after one that still resyncs has put a shorter list in force. The operator goes back to the old file.
+sim_run(sim resync_leads 14394 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

@@ -411,6 +411,38 @@ TEST(ShorterFile, ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes) {
   EXPECT_THAT(scene.change(1).skipped, ElementsAre("ws1"));
 }
 
+TEST(ShorterFile, TheOldFileResolvesAChangeThatOnlyAResyncingNodeHasFinished) {
+  const auto reload_all = [](World& world, const std::vector<NodeId>& list) {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      world.node(node).set_list(list);
+      world.node(node).reload(world.node(node).file());
+    }
+  };
+  const NodeList shorter{kThree, 2, 2};
+  for (const ResyncReason reason : {ResyncReason::new_or_lost, ResyncReason::lost_records, ResyncReason::set_back}) {
+    SCOPED_TRACE(static_cast<int>(reason));
+    Members scene(5);
+    World& world = scene.world;
+    reload_all(world, kThree);
+    ASSERT_TRUE(world.run_until_true([&] { return world.node(0).state().agreed_list == hash_of(shorter); }, 3_s));
+    for (NodeIndex node = 0; node < 5; ++node)
+      world.node(node).crash(true);
+    world.node(0).edit_state([&](NodeState& state) {
+      state.list = shorter;
+      state.require_resync(reason);
+    });
+    world.start();
+    world.run_for(5_s);
+    ASSERT_THAT(scene.change(1).skipped, ElementsAre("ws1"));
+    EXPECT_EQ(scene.complete_drawings(), 0U);
+
+    reload_all(world, kFive);
+    world.run_for(10_s);
+    EXPECT_EQ(scene.complete_drawings(), kDrawings);
+    EXPECT_TRUE(scene.converges(10_s));
+  }
+}
+
 TEST(ShorterFile, BackupsThatStartWithoutOtherNodesSayThatStrokesMayBeMissing) {
   Members scene(5);
   for (NodeIndex node = 0; node < 5; ++node) {
