@@ -163,7 +163,7 @@ void RollingChange::watch_leaving(NodeIndex node) {
   world_.agenda().after(200_ms, [this, node] { watch_leaving(node); });
 }
 
-/// A node that still resyncs has finished the change, and has restarted before a peer heard of that. The peer cannot tell it from an old
+/// A node that still resyncs has finished the change, and has restarted before it told a peer. The peer cannot tell it from an old
 /// backup, so its status asks for the old file. No other cause of list_change_skipped may occur here.
 bool RollingChange::is_stopped_by_resync() const {
   for (NodeIndex node = 0; node < world_.size(); ++node) {
