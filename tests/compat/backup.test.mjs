@@ -6,11 +6,11 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { copiedBy, countsIn, exits, restore, startAll } from '../e2e/support/backups.mjs';
 import { byPaintingOrder, drawn } from '../e2e/support/checker.mjs';
-import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { Cluster } from '../e2e/support/cluster.mjs';
 import { freePort, run } from '../e2e/support/process.mjs';
 import { requireTokens } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { format4, latest, unpack, withPrograms, withoutReleased } from './released.mjs';
+import { format4, latest, releases, unpack } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
 /** A backup drops history by the calendar, and the kept stores get older every day. */
@@ -56,7 +56,8 @@ async function assertRestores(test, folder, seen, cursors = {}) {
     assert.equal((await call(node, 'GET', `${channel}/strokes`)).status, 410, channel);
 }
 
-for (const release of withPrograms) {
+// Earlier stores have no change feed and no revocations. restore_running.test.mjs reads them as archives.
+for (const release of releases.filter(({ name }) => name >= format4.name)) {
   const seen = await release.json('seen.json');
   const keptBackup = path.join(release.folder, 'backup.tar.xz');
 
@@ -77,40 +78,20 @@ for (const release of withPrograms) {
     await assertRestores(test, folder, seen);
     if (!isKept) return;
     assert.ok(copied < seen.channels.drawing_pen.strokes.length, `it copies only the new strokes, not ${copied}`);
-    if (withoutReleased && release !== latest) return;
-    const { code, stderr } = await run(release.program, ['backup', cluster.nodes[0].http, folder]);
+    if (release.name !== latest.name) return;
+    const { code, stderr } = await run(latest.program, ['backup', cluster.nodes[0].http, folder]);
     assert.equal(code, 0, `that release continues it too: ${stderr}`);
   });
 }
 
-for (const [name, { program, prepare, atClient, atAdmin }] of Object.entries({
-  'an old node': {
-    program: format4.program,
-    atClient: /too old/,
-    atAdmin: /too old/,
-  },
-  'a node with auth': {
-    program: inkmesh,
-    prepare: requireTokens,
-    atClient: /--token/,
-    atAdmin: /client address, and --token/,
-  },
-})) {
-  it(`a backup that ${name} refuses names the cause at both addresses`, { skip: withoutReleased }, async (test) => {
-    const cluster = await Cluster.create({
-      nodes: 1,
-      timerScale: 10,
-      prepare,
-    });
-    test.after(() => cluster.stop());
-    const [node] = cluster.nodes;
-    node.program = program;
-    node.settings.admin = `127.0.0.1:${await freePort()}`;
-    await cluster.writeConfig();
-    await startAll(cluster);
-    const refusalAt = async (url) =>
-      (await exits(1, ['backup', url, path.join(cluster.folder, 'backup')], cluster.env)).stderr;
-    assert.match(await refusalAt(node.http), atClient);
-    assert.match(await refusalAt(`http://${node.settings.admin}`), atAdmin);
-  });
-}
+it('a backup that a node with auth refuses names the cause at both addresses', async (test) => {
+  const cluster = await Cluster.create({ nodes: 1, timerScale: 10, prepare: requireTokens });
+  test.after(() => cluster.stop());
+  const [node] = cluster.nodes;
+  node.settings.admin = `127.0.0.1:${await freePort()}`;
+  await cluster.writeConfig();
+  await startAll(cluster);
+  const refusalAt = async (url) => (await exits(1, ['backup', url, path.join(cluster.folder, 'backup')], cluster.env)).stderr;
+  assert.match(await refusalAt(node.http), /--token/);
+  assert.match(await refusalAt(`http://${node.settings.admin}`), /client address, and --token/);
+});

@@ -1,4 +1,4 @@
-# Every key of the cluster file. names.test.mjs makes the files that it names.
+# Every key of the cluster file. cluster_file.mjs makes the files that it names.
 nodes:
   - id: ws1
     client: {listen: "0.0.0.0:8081", advertise: "https://draw.example.org/board"}
@@ -24,6 +24,8 @@ keep:
   - {channels: "chat_*", days: 30}
   - {channels: "log_*", strokes: 10000}
   - {channels: "drawing_*", idle_days: 365, history_days: 30}
+size_limits:
+  - {channels: "drawing_*", size: 256MiB}
 documents:
   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
 webhooks:

@@ -30,8 +30,3 @@ export async function check(program, file) {
     await rm(folder, { recursive: true });
   }
 }
-
-/** The keys of `names`, as names.mjs lists them, that the text of a cluster file does not have. */
-export function missingKeys(names, text) {
-  return names.filter((name) => name.startsWith('key ') && !new RegExp(`\\b${name.split(/[ .]/).at(-1)}:`).test(text));
-}

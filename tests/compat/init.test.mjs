@@ -1,10 +1,11 @@
-// An operator keeps the folder that `inkmesh init` has written with an earlier release, and goes on using it.
+// An operator keeps the cluster file of an earlier release, or the folder that its `inkmesh init` has written, and goes on using it.
 import assert from 'node:assert/strict';
 import { readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { inkmesh, temporaryFolder } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
+import { check } from './cluster_file.mjs';
 import { releasesWith, unpack } from './released.mjs';
 
 /** The text of each file below a folder. @param {string} folder */
@@ -21,6 +22,13 @@ async function filesIn(folder) {
 const lostLines = (earlier, later) => earlier.split('\n').filter((line) => !later.split('\n').includes(line));
 /** Installers, firewalls and lists of versions and peers are derived from these. @param {string} file */
 const isOwned = (file) => /(\.key|\.secret|cluster\.yaml|haproxy\.cfg)$/.test(file);
+
+for (const release of releasesWith('cluster.yaml')) {
+  it(`a cluster file with every key of ${release.name} is accepted`, async () => {
+    const { code, output } = await check(inkmesh, path.join(release.folder, 'cluster.yaml'));
+    assert.equal(code, 0, output);
+  });
+}
 
 for (const release of releasesWith('init.tar.xz')) {
   it(`the folders of ${release.name} are accepted, keep their keys and edits, and take another server`, async (test) => {

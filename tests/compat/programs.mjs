@@ -1,22 +1,15 @@
-// node programs.mjs [kept]
+// node programs.mjs
 //
-// Provides the programs of releases in build/released: unpacks those that are kept in this folder, and builds the last release from its
-// commit, unless the argument is `kept`. A program that is already there is not made again.
+// Builds the last release from its commit into build/released, unless it is already there.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../e2e/support/cluster.mjs';
-import { latest, unpack, withPrograms, withoutReleased } from './released.mjs';
+import { latest } from './released.mjs';
 
 /** @typedef {{ folder: string, version: string, home: string }} Release */
-
-/** Starts the kept program with the kept libraries, because later releases of Debian do not have them. */
-const LAUNCHER = `#!/bin/sh
-usr=\${0%/*}/..
-LD_LIBRARY_PATH=$usr/lib/x86_64-linux-gnu exec "$usr/libexec/inkmesh" "$@"
-`;
 
 /**
  * Without a build type nothing is optimized, which saves most of the compiler's time. Without an entry in the cache of ccache, the
@@ -32,17 +25,8 @@ const BUILD = `project=$1 commit=$2 target=$3
   cmake --build build --target inkmesh
   cpack --config build/CPackConfig.cmake -D CPACK_DEBIAN_COMPRESSION_TYPE=none -B package
   dpkg-deb -x package/*.deb "$target"
-  mv package/*.deb "$target/inkmesh.deb"`;
-
-/** @param {Release} release @param {string} target */
-async function unpackKept({ folder }, target) {
-  const libraries = (await readdir(path.join(folder, 'libraries'))).map((name) => `libraries/${name}`);
-  for (const deb of ['inkmesh.deb', ...libraries]) await unpack(path.join(folder, deb), target);
-  const launcher = path.join(target, 'usr/bin/inkmesh');
-  await mkdir(path.join(target, 'usr/libexec'));
-  await rename(launcher, path.join(target, 'usr/libexec/inkmesh'));
-  await writeFile(launcher, LAUNCHER, { mode: 0o755 });
-}
+  mv package/*.deb "$target/inkmesh.deb"
+  cp -L build/web/files/inkmesh-client.tgz build/web/files/inkmesh-excalidraw.tgz build/web/files/inkmesh-socketio.tgz build/web/files/inkmesh.py "$target"`;
 
 /** @param {Release} release @param {string} target */
 async function buildFromCommit({ folder, version }, target) {
@@ -65,22 +49,20 @@ async function buildFromCommit({ folder, version }, target) {
 /**
  * The release's folder appears whole or not at all. It is made again if its program no longer starts, as after an upgrade of libraries.
  * @param {Release} release
- * @param {(release: Release, target: string) => Promise<void>} make
  */
-async function provide(release, make) {
+async function provide(release) {
   const program = path.join(release.home, 'usr/bin/inkmesh');
   if (spawnSync(program, ['--version']).status !== 0) {
     const draft = `${release.home}.new`;
     for (const folder of [release.home, draft]) await rm(folder, { recursive: true, force: true });
-    await make(release, draft);
+    await buildFromCommit(release, draft);
     await rename(draft, release.home);
   }
   execFileSync(program, ['--version'], { stdio: 'inherit' });
 }
 
-const words = process.argv.slice(2);
-if (words.join() !== '' && words.join() !== 'kept') {
-  console.error('usage: node programs.mjs [kept]');
+if (process.argv.length > 2) {
+  console.error('usage: node programs.mjs');
   process.exit(2);
 }
 if (!process.env.INKMESH_PROGRAMS_LOCKED) {
@@ -88,10 +70,8 @@ if (!process.env.INKMESH_PROGRAMS_LOCKED) {
   const folder = path.dirname(latest.home);
   await mkdir(folder, { recursive: true });
   const env = { ...process.env, INKMESH_PROGRAMS_LOCKED: '1' };
-  const { status, error } = spawnSync('flock', [folder, process.execPath, fileURLToPath(import.meta.url), ...words], { env, stdio: 'inherit' });
+  const { status, error } = spawnSync('flock', [folder, process.execPath, fileURLToPath(import.meta.url)], { env, stdio: 'inherit' });
   if (error) throw error;
   process.exit(status ?? 1);
 }
-if (withoutReleased) console.log(`Tests with the kept programs are ${withoutReleased}.`);
-else for (const release of withPrograms) if (release !== latest) await provide(release, unpackKept);
-if (words.length === 0) await provide(latest, buildFromCommit);
+await provide(latest);

@@ -1,4 +1,4 @@
-// node record.mjs CHECKOUT [stores|names|packages|sign_in|notice|init]...
+// node record.mjs CHECKOUT [stores|cluster_file|sign_in|notice|browser|init]...
 //
 // Keeps a release for the tests in this folder: all of it, or the named parts. CHECKOUT is a clone at its commit, with the program in
 // build/release. See README.md.
@@ -8,10 +8,10 @@ import { appendFile, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/pr
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../e2e/support/cluster.mjs';
-import { check, missingKeys } from './cluster_file.mjs';
-import { namesOf } from './names.mjs';
+import { writeBrowsers } from './browser_scene.mjs';
+import { check } from './cluster_file.mjs';
 import { writeNotice } from './notice_scene.mjs';
-import { PACKAGE_NAMES, releasesFolder } from './released.mjs';
+import { releasesFolder } from './released.mjs';
 import { writeStores } from './scene.mjs';
 import { writeSignIn } from './sign_in_scene.mjs';
 
@@ -24,20 +24,17 @@ async function recordStores(program, folder) {
   const { cluster, seen, exported, backup } = await writeStores(program);
   try {
     archive(path.join(cluster.folder, 'data'), path.join(folder, 'stores.tar.xz'));
-    if (backup) archive(backup, path.join(folder, 'backup.tar.xz'));
+    archive(backup, path.join(folder, 'backup.tar.xz'));
     await writeJson(path.join(folder, 'seen.json'), seen);
-    if (exported) await writeFile(path.join(folder, 'exported.jsonl'), exported);
+    await writeFile(path.join(folder, 'exported.jsonl'), exported);
   } finally {
     await cluster.stop();
   }
 }
 
-/** All names, and a cluster file with every key. */
-async function recordNames(program, folder) {
-  const names = await namesOf(program);
-  await writeFile(path.join(folder, 'names.txt'), `${names.join('\n')}\n`);
+/** A cluster file with every key. */
+async function recordClusterFile(program, folder) {
   const file = fileURLToPath(new URL('cluster.yaml', import.meta.url));
-  assert.deepEqual(missingKeys(names, await readFile(file, 'utf8')), [], `add these keys to ${file}`);
   const { code, output } = await check(program, file);
   assert.equal(code, 0, output);
   await copyFile(file, path.join(folder, 'cluster.yaml'));
@@ -69,21 +66,14 @@ async function recordInit(program, folder) {
   }
 }
 
-/** They add nothing to a clone, because web/released has the same files, and git stores equal files once. */
-async function recordNpmPackages(checkout, folder) {
-  for (const name of PACKAGE_NAMES.map((one) => `inkmesh-${one}.tgz`)) {
-    await copyFile(path.join(checkout, 'build/release/web/files', name), path.join(folder, name));
-  }
-}
-
 const [checkout, ...named] = process.argv.slice(2);
 const program = path.resolve(checkout ?? '', 'build/release/inkmesh');
 const PARTS = {
   stores: (folder) => recordStores(program, folder),
-  names: (folder) => recordNames(program, folder),
-  packages: (folder) => recordNpmPackages(checkout, folder),
+  cluster_file: (folder) => recordClusterFile(program, folder),
   sign_in: async (folder) => recordScene(await writeSignIn(program, path.resolve(checkout, 'web')), path.join(folder, 'sign_in')),
   notice: async (folder) => recordScene(await writeNotice(program), path.join(folder, 'notice')),
+  browser: async (folder) => recordScene(await writeBrowsers(program), path.join(folder, 'browser')),
   init: (folder) => recordInit(program, folder),
 };
 if (!checkout || !named.every((part) => part in PARTS)) {

@@ -1,4 +1,4 @@
-// The releases that are recorded here, and how tests get at their stores, packages and programs.
+// The releases that are recorded here, and how tests get at their stores, and at the last one's program and libraries.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -23,35 +23,26 @@ export function releasesWith(file) {
   return found;
 }
 
-/** The releases whose names and npm packages are kept. */
-export const withPackages = releasesWith('names.txt');
+const last = releases.at(-1);
+const home = path.join(projectRoot, 'build/released', last.name);
 
-/** The path of a release's program. Until programs.mjs has provided it, that of a script which says so, and fails. */
-function programIn(home) {
-  const program = path.join(home, 'usr/bin/inkmesh');
-  return existsSync(program) ? program : path.join(releasesFolder, '../missing_program');
-}
-
-/** The releases whose `program` tests can run: those with a kept package, and the last one. `home` has the files of the package. */
-export const withPrograms = releases.flatMap((release) => {
-  const isLast = release === releases.at(-1);
-  if (!isLast && !existsSync(path.join(release.folder, 'inkmesh.deb'))) return [];
-  const version = readFileSync(path.join(release.folder, 'version.txt'), 'utf8').trim();
-  const home = path.join(projectRoot, 'build/released', release.name);
-  return { ...release, version, home, get program() { return (isLast && process.env.INKMESH_RELEASED_BIN) || programIn(home); } };
-});
-
-/** The only release that runs beside today's nodes. */
-export const latest = withPrograms.at(-1);
+/** The only release that runs beside today's nodes. `home` has the files of its Debian package, and its libraries. */
+export const latest = {
+  ...last,
+  home,
+  version: readFileSync(path.join(last.folder, 'version.txt'), 'utf8').trim(),
+  /** Until programs.mjs has built the program, a script that says so, and fails. */
+  get program() {
+    const program = path.join(home, 'usr/bin/inkmesh');
+    return process.env.INKMESH_RELEASED_BIN || (existsSync(program) ? program : path.join(releasesFolder, '../missing_program'));
+  },
+};
 
 /** Its program, for tests that run old and new nodes side by side. */
 export let inkmeshReleased = latest.program;
 
-/** A release whose program is kept. */
-export const keptRelease = (version) => withPrograms.find((release) => release.version === version);
-
-/** The last release that writes store format 4, which today's nodes convert. */
-export const format4 = keptRelease('0.3.0');
+/** The last release that wrote store format 4, which today's nodes convert. */
+export const [format4] = releasesWith('large_store.tar.xz');
 
 /** Whether today's nodes convert the stores of this release in the background. */
 export const needsUpgrade = ({ name }) => name <= format4.name;
@@ -59,13 +50,10 @@ export const needsUpgrade = ({ name }) => name <= format4.name;
 /** A file of deploy/ as the latest release has shipped it, such as `nginx.conf`. */
 export const releasedExample = (name) => path.join(latest.home, 'usr/share/doc/inkmesh/examples', name);
 
-/** Why tests cannot run the kept programs here: for the option `skip`. */
-export const withoutReleased = process.arch !== 'x64' && `left out: the kept programs are for amd64, and this machine is ${process.arch}`;
-
 /** Runs programs.mjs, for tools that CTest does not run. */
 export function providePrograms() {
-  const which = process.env.INKMESH_RELEASED_BIN ? ['kept'] : [];
-  execFileSync(process.execPath, [path.join(releasesFolder, '../programs.mjs'), ...which], { stdio: ['ignore', 2, 2] });
+  if (process.env.INKMESH_RELEASED_BIN) return;
+  execFileSync(process.execPath, [path.join(releasesFolder, '../programs.mjs')], { stdio: ['ignore', 2, 2] });
   inkmeshReleased = latest.program;
 }
 
@@ -83,30 +71,18 @@ export async function healthy(node, token = '') {
   assert.equal(code, 0, stdout);
 }
 
-/** Returns a node to the latest release, which opens the same store. */
-export async function downgrade(node, { token } = {}) {
-  await change(node, inkmeshReleased);
-  await healthy(node, token);
-}
-
-/** The npm packages that a release keeps, without `inkmesh-`. */
-export const PACKAGE_NAMES = ['client', 'excalidraw', 'socketio'];
-
-/** Unpacks the npm packages of a release as an application in `folder` has them. Returns the folder of each. */
-export async function installPackages(release, folder) {
+/** Unpacks the npm packages of the last release as an application in `folder` has them. Returns the folder of each. */
+export async function installPackages(folder) {
   const homes = {};
-  for (const name of PACKAGE_NAMES) {
-    const archive = path.join(release.folder, `inkmesh-${name}.tgz`);
-    if (name === 'socketio' && !existsSync(archive)) continue; // 0.1.0 and 0.2.0
+  for (const name of ['client', 'excalidraw', 'socketio']) {
     homes[name] = path.join(folder, 'node_modules', `inkmesh-${name}`);
-    await unpack(archive, homes[name], '--strip-components=1');
+    await unpack(path.join(home, `inkmesh-${name}.tgz`), homes[name], '--strip-components=1');
   }
   return homes;
 }
 
 export async function unpack(archive, folder, ...tarOptions) {
   await mkdir(folder, { recursive: true });
-  const { code, stderr } = archive.endsWith('.deb') ? await run('dpkg-deb', ['-x', archive, folder])
-    : await run('tar', ['-xf', archive, '-C', folder, ...tarOptions]);
+  const { code, stderr } = await run('tar', ['-xf', archive, '-C', folder, ...tarOptions]);
   if (code !== 0) throw new Error(`${archive}: ${stderr}`);
 }

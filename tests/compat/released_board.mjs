@@ -1,5 +1,5 @@
 // A page as an application has it that was built with the released npm packages: Excalidraw in React. It has the same interface for
-// tests as the board of a node. `?release=N` chooses the packages.
+// tests as the board of a node.
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -10,13 +10,12 @@ const web = path.join(projectRoot, 'web');
 const { build } = createRequire(path.join(web, 'package.json'))('esbuild');
 
 const PAGE = `<!doctype html><link rel="stylesheet" href="main.css"><div id="root" style="height: 100vh"></div><script type="module" src="main.js"></script>`;
-const main = (packages) => `import { createRoot } from 'react-dom/client';
+const main = (home) => `import { createRoot } from 'react-dom/client';
 import { Excalidraw } from '@excalidraw/excalidraw';
 import '@excalidraw/excalidraw/index.css';
-${packages.map((home, i) => `import { useInkmesh as hook${i} } from ${JSON.stringify(path.join(home, 'index.js'))};`).join('\n')}
+import { useInkmesh } from ${JSON.stringify(path.join(home, 'index.js'))};
 
 const query = new URLSearchParams(location.search);
-const useInkmesh = [${packages.map((_, i) => `hook${i}`)}][query.get('release')];
 globalThis.inkmesh = {};
 let attach;
 const excalidrawAPI = (api) => {
@@ -33,10 +32,10 @@ createRoot(document.getElementById('root')).render(<Board />);
 `;
 const TYPES = { '.js': 'text/javascript', '.css': 'text/css', '.woff2': 'font/woff2' };
 
-/** Builds one page with the folders of inkmesh-excalidraw of all releases, and serves it. Returns its address and close(). */
-export async function serveReleasedBoard(folder, packages) {
+/** Builds one page with inkmesh-excalidraw in `home`, and serves it. Returns its address and close(). */
+export async function serveReleasedBoard(folder, home) {
   const entry = path.join(folder, 'main.jsx');
-  await writeFile(entry, main(packages));
+  await writeFile(entry, main(home));
   const { outputFiles } = await build({
     entryPoints: [entry], bundle: true, write: false, outdir: folder, format: 'esm', target: 'es2022', jsx: 'automatic',
     conditions: ['production'], define: { 'process.env.NODE_ENV': '"production"' }, loader: { '.woff2': 'file' }, logLevel: 'warning',

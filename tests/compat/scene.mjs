@@ -319,12 +319,7 @@ async function backUp({ cluster, seen }, program) {
  * that lacks the last strokes.
  */
 export async function writeStores(program) {
-  const { stdout } = await run(program, ['--help']);
-  const hasRemovals = / delete /.test(stdout);
-  const hasHistory = /yjs\/ROOM/.test(stdout); // 0.2.0 brought it, together with documents, the index and giving copies away
-  const hasFeed = /^ +changes /m.test(stdout); // 0.3.0 brought it, together with revocations and the cluster id
-  const hasBackups = /^ +backup /m.test(stdout); // 0.4.0
-  const storage = { ...STORAGE, ...(hasRemovals && { compact_after_minutes: 0 }) };
+  const storage = { ...STORAGE, compact_after_minutes: 0 };
   const cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage } });
   try {
     for (const node of cluster.nodes) {
@@ -335,35 +330,24 @@ export async function writeStores(program) {
     const scene = new Scene(cluster);
     const { seen } = scene;
     await scene.firstLife();
-    if (hasHistory) {
-      await scene.giveAway();
-      await scene.documents();
-      await scene.removeForGood();
-    }
-    if (hasRemovals) {
-      await scene.removals();
-      await scene.people();
-    }
-    if (hasFeed) await scene.revocations();
+    await scene.giveAway();
+    await scene.documents();
+    await scene.removeForGood();
+    await scene.removals();
+    await scene.people();
+    await scene.revocations();
     await scene.restart();
     await scene.drawMany('drawing_pen', 'ann', 9);
     await scene.leave('drawing_pen');
-    if (hasFeed) await scene.leaveFeed(['drawing_undone_later', 'drawing_exported', 'drawing_pen', 'drawing_last']);
-    let exported;
-    if (hasRemovals) {
-      await scene.laterRemovals();
-      exported = await exportDrawing(scene, program);
-    }
+    await scene.leaveFeed(['drawing_undone_later', 'drawing_exported', 'drawing_pen', 'drawing_last']);
+    await scene.laterRemovals();
+    const exported = await exportDrawing(scene, program);
     await scene.restart();
-    if (hasHistory) {
-      await scene.noteHistories();
-      await scene.edit('recent', 3, (person, i) => person.write(`edit ${i} `));
-    }
-    if (hasFeed) {
-      seen.clusterId = (await cluster.nodes[0].status()).cluster_id;
-      await scene.leaveFeed(['drawing_pen', 'drawing_last']);
-    }
-    const backup = hasBackups && await backUp(scene, program);
+    await scene.noteHistories();
+    await scene.edit('recent', 3, (person, i) => person.write(`edit ${i} `));
+    seen.clusterId = (await cluster.nodes[0].status()).cluster_id;
+    await scene.leaveFeed(['drawing_pen', 'drawing_last']);
+    const backup = await backUp(scene, program);
     await scene.drawMany('drawing_pen', 'ann', 6);
     await scene.draw(2, 'drawing_last', 'ida', '"only in the log"');
     // A reader would bring back the copy that was given away.
@@ -371,7 +355,7 @@ export async function writeStores(program) {
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     assert.match((await filesWith(cluster.nodes[2].dataFolder, ['only in the log'])).join(), /journal/);
     assert.ok(!await dataFileHas(cluster.nodes[2], 'only in the log'), 'the last stroke has reached the tables');
-    if (hasFeed) seen.fileIds = await Promise.all(cluster.nodes.map(fileIdOf));
+    seen.fileIds = await Promise.all(cluster.nodes.map(fileIdOf));
     return { cluster, seen, exported, backup };
   } catch (error) {
     console.error(`logs: ${await cluster.keepLogs('write-stores')}`);

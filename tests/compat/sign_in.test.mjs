@@ -1,18 +1,15 @@
 // The tokens, links and lists that people have from each release with sign-in keep working. The node's clock is set to ten minutes after they
 // were made, because they expire.
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { readList } from '../../web/boards/list_file.js';
+import { readList } from '../../web/pages/start/list_file.js';
 import { inkmesh, projectRoot } from '../e2e/support/cluster.mjs';
 import { ask, refuses, takes } from '../e2e/support/revocations.mjs';
 import { makeLink, post, prefixOf } from '../e2e/support/sign_in.mjs';
-import { buildShim } from '../faults/host.mjs';
 import { releasesWith, unpack } from './released.mjs';
-import { createSignInCluster, syncDevice } from './sign_in_scene.mjs';
+import { createSignInCluster, syncDevice, turnBackClock } from './sign_in_scene.mjs';
 
-const LATER_MS = 600_000;
 const asJson = (value) => JSON.parse(JSON.stringify(value));
 
 for (const release of releasesWith('sign_in.json')) {
@@ -28,11 +25,7 @@ for (const release of releasesWith('sign_in.json')) {
       ({ cluster, command, invite } = await createSignInCluster());
       [node] = cluster.nodes;
       await unpack(path.join(release.folder, 'sign_in.tar.xz'), path.join(cluster.folder, 'data'));
-      const control = Buffer.alloc(64);
-      control.writeBigInt64LE(BigInt(seen.at + LATER_MS - Date.now()) * 1_000_000n);
-      const controlFile = path.join(cluster.folder, 'clock');
-      await writeFile(controlFile, control);
-      cluster.env = { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: controlFile };
+      await turnBackClock(cluster, seen.at);
       node.start();
       await node.ready();
     });

@@ -7,6 +7,7 @@ import { Cluster } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { ask } from '../e2e/support/revocations.mjs';
 import { makeLink, post, prefixOf } from '../e2e/support/sign_in.mjs';
+import { buildShim } from '../faults/host.mjs';
 import { STORAGE } from './scene.mjs';
 
 /** @typedef {import('../e2e/support/cluster.mjs').Node} Node */
@@ -14,9 +15,30 @@ import { STORAGE } from './scene.mjs';
 /** It signs the kept tokens, and protects nothing. */
 const SECRET = 'the kept tokens of tests/compat were signed with this text';
 
-/** One node that signs people in, not yet started. Returns it with the commands that an operator runs there. */
-export async function createSignInCluster() {
-  const auth = { keys: '[{id: k1, algorithm: HS256, secret_file: token.secret}]', sign_in: '{key: k1, user_header: X-User}' };
+/** The kept tokens expire, so tests run this long after the recording. */
+const LATER_MS = 600_000;
+
+/**
+ * Sets the clock of the cluster's next processes to ten minutes after a recording. Returns its distance from the real one, in ms.
+ * @param {Cluster} cluster
+ * @param {number} recordedAt
+ */
+export async function turnBackClock(cluster, recordedAt) {
+  const offsetMs = recordedAt + LATER_MS - Date.now();
+  const control = Buffer.alloc(64);
+  control.writeBigInt64LE(BigInt(offsetMs) * 1_000_000n);
+  const controlFile = path.join(cluster.folder, 'clock');
+  await writeFile(controlFile, control);
+  cluster.env = { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: controlFile };
+  return offsetMs;
+}
+
+/**
+ * One node that signs people in, not yet started. Returns it with the commands that an operator runs there.
+ * @param {string} [anonymous] as in cluster.yaml
+ */
+export async function createSignInCluster(anonymous) {
+  const auth = { keys: '[{id: k1, algorithm: HS256, secret_file: token.secret}]', sign_in: '{key: k1, user_header: X-User}', ...(anonymous && { anonymous }) };
   const cluster = await Cluster.create({ nodes: 1, settings: { storage: STORAGE, trusted_proxies: '[127.0.0.1]', auth } });
   await writeFile(path.join(cluster.folder, 'token.secret'), SECRET, { mode: 0o600 });
   /** @param {string} program @param {...string} words */
@@ -38,7 +60,7 @@ export async function createSignInCluster() {
  * @param {{ kind: string, name: string }[]} entries
  */
 export async function syncDevice(web, node, token, entries) {
-  const { synchronize } = await import(pathToFileURL(path.join(web, 'boards/list_merge.js')).href);
+  const { synchronize } = await import(pathToFileURL(path.join(web, 'pages/list/list_merge.js')).href);
   const prefix = prefixOf(token);
   const list = `/channels/boards:${prefix.slice(0, -1)}/strokes`;
   const kept = new Map(entries.map((entry) => [`${entry.kind} ${entry.name}`, entry]));
@@ -101,7 +123,7 @@ export async function writeSignIn(program, web) {
     const list = await syncDevice(web, node, device, []);
     assert.equal(list.length, 3);
 
-    const { readList, writeList } = await import(pathToFileURL(path.join(web, 'boards/list_file.js')).href);
+    const { readList, writeList } = await import(pathToFileURL(path.join(web, 'pages/start/list_file.js')).href);
     const file = writeList([{ ...maths, token: links.edit, mayWrite: true, isPinned: true }, { kind: 'text', name: room, addedAt: at, token: links.text }]);
     const listFile = { text: await file.text(), entries: await readList(file) };
 

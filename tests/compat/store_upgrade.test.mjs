@@ -1,13 +1,12 @@
 // A store of format 4 is compressed in the background. The node is alone, so no peer could make up for a loss.
+// The store has 2,500 strokes, whose packing takes several transactions, 20 erased ones, and a webhook that has taken `unread_1` and `unread_2`.
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, readFile, readdir, stat, writeFile } from 'node:fs/promises';
+import { cp, readFile, stat, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { receiver } from '../e2e/fixtures/webhook_receiver.mjs';
-import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
@@ -15,21 +14,20 @@ import { completeHistory } from '../e2e/support/waits.mjs';
 import { Disk } from '../faults/disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks } from '../faults/lab.mjs';
 import { WEBHOOK_SECRET } from './cluster_file.mjs';
-import { fileIdOf } from './in_place.mjs';
-import { format4, withoutReleased } from './released.mjs';
-import { call, fileName, metric, readHistory } from './scene.mjs';
+import { fileIdOf, passAsOriginals } from './in_place.mjs';
+import { format4, unpack } from './released.mjs';
+import { call, readHistory } from './scene.mjs';
 import { COMPLETE, PACKING, startUntilFlush, startWithoutUpgrade } from './upgrade_steps.mjs';
 
-/** Packing them takes several transactions. */
-const STROKES = 2_500;
-const ERASED = 20;
 /** Much of so small a file is space that the node has reserved. */
 const SHRUNK_TO = 0.7;
+/** As in the recording, because a webhook with another URL starts over. */
+const HOOK_PORT = 7493;
 
 const withoutDisks = process.getuid() === 0 ? await obstacleToDisks() : 'it must run as root: it mounts a disk';
 if (!withoutDisks) await enterOwnMountNamespace();
 
-describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
+describe(`a store of ${format4.name}`, () => {
   let cluster;
   let node;
   let backup;
@@ -57,41 +55,23 @@ describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
   }
 
   before(async () => {
-    await once(hook.listen(0, '127.0.0.1'), 'listening');
+    await once(hook.listen(HOOK_PORT, '127.0.0.1'), 'listening');
     cluster = await Cluster.create({
       nodes: 1,
       timerScale: 100,
       settings: {
         storage: { map_size: '8MiB', compact_after_minutes: 0 },
-        limits: { publish_per_s: 100_000 },
-        webhooks: `[{id: hook, url: "http://127.0.0.1:${hook.address().port}", secret_file: hook.secret, every_s: 1}]`,
+        webhooks: `[{id: hook, url: "http://127.0.0.1:${HOOK_PORT}", secret_file: hook.secret, every_s: 1}]`,
       },
     });
     await writeFile(path.join(cluster.folder, 'hook.secret'), WEBHOOK_SECRET, { mode: 0o600 });
     [node] = cluster.nodes;
-    node.program = format4.program;
-    node.start();
-    await node.ready();
-    const author = new Client({ urls: [node.ws] });
-    const draw = (channel, length) => Promise.all(Array.from({ length }, () =>
-      author.publish(channel, { t: 'pen', p: Array.from({ length: 40 }, () => randomInt(1_000)) })));
-    for (let drawn = 0; drawn < STROKES; drawn += 500) await draw('pen', 500);
-    const [{ origin }] = await draw('erased', ERASED);
-    await author.publish('erased', undefined, { [origin]: [[1, ERASED]] });
-    await author.close();
-    await until('the history has the erased strokes', async () => await metric(node, 'store_history_strokes') >= ERASED);
-    old = { ack: await publish('pen', 1), drawings: await drawings(), feed: await followFeed(node, {}) };
-    // The second call shows that the node has taken the answer to the first.
-    for (const channel of ['unread_1', 'unread_2']) {
-      await publish(channel, 1);
-      await until(`the webhook has ${channel}`, () => reported().includes(channel));
-    }
-    assert.equal((await node.stop()).code, 0);
-    calls.length = 0;
+    await unpack(path.join(format4.folder, 'large_store.tar.xz'), cluster.folder);
+    old = JSON.parse(await readFile(path.join(cluster.folder, 'seen.json'), 'utf8'));
+    await passAsOriginals(cluster, [old.fileId]);
     old.fileBytes = await fileBytes();
     backup = path.join(cluster.folder, 'backup');
     await cp(node.dataFolder, backup, { recursive: true });
-    node.program = inkmesh;
   });
   after(async () => {
     await node?.kill();
@@ -99,23 +79,18 @@ describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
     hook.close();
   });
 
-  /** That release exits with its own message, and changes no file but the locks and an unfinished rewrite. */
-  async function assertRefused() {
-    const contents = async () => Promise.all((await readdir(node.dataFolder)).filter((name) => !/lock|data\.new/.test(name))
-      .map(async (name) => [name, fileName(await readFile(path.join(node.dataFolder, name)))]));
-    const earlier = await contents();
-    const { code, stderr } = await run(format4.program, ['node', '--config', cluster.configFile, '--node', node.id], { cwd: cluster.folder });
-    assert.match(stderr, /was written in format 5 by a newer inkmesh; this one knows formats up to 4\. Start the newer inkmesh/);
-    assert.equal(code, 1);
-    assert.deepEqual(await contents(), earlier);
+  /** The format's number keeps the store's own release from opening it. */
+  async function assertNewFormat() {
+    const { stdout, stderr } = await run('mdb_dump', ['-p', '-s', 'meta', node.dataFolder]);
+    assert.equal(/^ format\n (.*)/m.exec(stdout)?.[1], '\\05\\00\\00\\00', stderr);
   }
 
-  it('is whole before the upgrade begins, and its release refuses it from then on', async () => {
+  it('is whole before the upgrade begins', async () => {
     await startWithoutUpgrade(node);
     await assertWhole();
     await node.kill();
     assert.doesNotMatch(node.child.stderr, PACKING);
-    await assertRefused();
+    await assertNewFormat();
   });
 
   it('continues its upgrade after a kill at each step, and is whole while it is half packed', async (t) => {
@@ -139,8 +114,8 @@ describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
     assert.ok(kills.packing > 0 && kills.shrinking > 0);
   });
 
-  it('has shrunk, and is intact after its release has refused it again', async (t) => {
-    await assertRefused();
+  it('has shrunk, and is intact', async (t) => {
+    await assertNewFormat();
     node.start();
     await node.ready();
     await assertIntact();
@@ -150,7 +125,7 @@ describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
 
   it('continues the feed and the webhook without a reset', async () => {
     await publish('today', 1);
-    const { changes, reset } = await followFeed(node, old.feed.cursor);
+    const { changes, reset } = await followFeed(node, old.feedCursor);
     assert.deepEqual([changes.map(({ channel }) => channel), reset], [['unread_1', 'unread_2', 'today'], false]);
     await until('the webhook has the new drawing', () => reported().includes('today'));
     assert.deepEqual([calls.some((data) => data.reset), reported().includes('pen')], [false, false]);

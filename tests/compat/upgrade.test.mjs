@@ -1,7 +1,6 @@
 // A cluster of the last release is upgraded one node after the other while people draw. Old and new nodes are one cluster. Then each node
 // returns to the last release with the same store.
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { BackgroundLoad } from '../e2e/support/background_load.mjs';
 import { Checker } from '../e2e/support/checker.mjs';
@@ -9,8 +8,13 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { change, healthy, inkmeshReleased, keptRelease, latest, PACKAGE_NAMES, releases, unpack, withoutReleased } from './released.mjs';
-import { call, fileName, read, request, STORAGE } from './scene.mjs';
+import { removesOf } from '../e2e/support/removes.mjs';
+import { ask, inSeconds, refuses, takes } from '../e2e/support/revocations.mjs';
+import { requireTokens } from '../e2e/support/tokens.mjs';
+import { docOf, fetchUpdate, nested, noise } from '../e2e/support/yjs_documents.mjs';
+import { HocuspocusPerson, sameText } from '../e2e/support/yjs_people.mjs';
+import { change, healthy, inkmeshReleased, latest } from './released.mjs';
+import { call, fileName, read, readHistory } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
 const PICTURES = { prefix: 'picture_' };
@@ -39,20 +43,20 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
   let cluster;
   let drawing;
   let clusterId;
-  let packages;
+  let text = '';
+  const photo = noise(200_000); // several strokes
   const readers = [];
   const checker = new Checker();
-  const pictures = []; // of each step: a removal, a deletion and an image
+  const pictures = []; // of each step: a removal, a permanent removal, a deletion and an image
 
   before(async () => {
-    cluster = await Cluster.create({ settings: { replicas: 2, ack: 2 } });
+    cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: { compact_after_minutes: 0 } } });
     for (const node of cluster.nodes) {
       node.program = inkmeshReleased;
       node.start();
     }
     await cluster.ready();
     clusterId = await until('the cluster has an id', async () => (await cluster.nodes[0].status()).cluster_id);
-    packages = await packagesAt(cluster.nodes[0]);
     drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
     for (const start of [0, 1, 2]) {
       const reader = new Client({ urls: cluster.urls, name: `reader${start}`, start, watch: checker, keepStrokes: false });
@@ -76,6 +80,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
     const first = await author.publish(name, { n: 1 });
     await author.publish(name, { n: 2 });
     await author.publish(name, undefined, { [first.origin]: [[first.seq, first.seq]] });
+    await author.publish(name, undefined, removesOf(await author.publish(name, { n: 3 }), { permanently: true }));
     await author.publish(gone, { n: 1 });
     await author.close();
     assert.equal((await call(here, 'POST', `${name}/files`, { body: bytes })).status, 201);
@@ -87,21 +92,42 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
     for (const node of cluster.nodes) {
       for (const { name, gone, bytes, removed } of pictures) {
         const where = `${node.id} ${name}`;
-        const { strokes } = await read(node, name);
-        assert.deepEqual(strokes.map(({ data }) => data), ['{"n":1}', '{"n":2}', undefined], where);
-        assert.deepEqual(strokes[2].removes, { [removed.origin]: [[removed.seq, removed.seq]] }, where);
+        await until(`${where} has its drawing and its history`, async () => {
+          const [{ strokes }, history] = [await read(node, name), await readHistory(node, name)];
+          const dataOf = (entries) => entries.flatMap(({ data }) => data ?? []);
+          assert.deepEqual([dataOf(strokes), dataOf(history.strokes)], [['{"n":2}'], ['{"n":1}', '{"n":2}']]);
+          assert.deepEqual(history.strokes.find(({ removes }) => removes).removes, { [removed.origin]: [[removed.seq, removed.seq]] });
+          return true;
+        }, 150_000, 250);
         assert.equal(fileName((await call(node, 'GET', `${name}/files/${fileName(bytes)}`)).bytes), fileName(bytes), where);
         await until(`${node.id} has deleted ${gone}`, async () => (await call(node, 'GET', `${gone}/strokes`)).status === 410);
       }
     }
   }
 
-  // Lock files of applications have the addresses and the hashes of these.
-  async function packagesAt(node) {
-    const addresses = PACKAGE_NAMES.map((name) => `${node.http}/inkmesh-${name}-${latest.version}.tgz`);
-    const answers = await Promise.all(addresses.map((address) => request(address)));
-    assert.deepEqual(answers.map(({ status }) => status), [200, 200, 200]);
-    return answers.map(({ bytes }) => fileName(bytes));
+  /** People at this node and the next one, which may run another release, edit one document. */
+  async function editDocument(at) {
+    const people = await Promise.all([at, (at + 1) % 3].map((place) => new HocuspocusPerson(cluster, place, 'plan').synced()));
+    people[0].doc.getMap('values').set('photo', photo);
+    people[1].doc.getMap('values').set('tree', nested(65));
+    // Enough edits for a merge.
+    for (let i = 0; i < 12; ++i) {
+      text += `${i} `;
+      people[i % 2].write(`${i} `);
+      await sameText(people, (found) => found === text);
+    }
+    for (const person of people) await person.saved();
+    for (const person of people) person.leave();
+  }
+
+  async function assertDocument(node) {
+    await until(`${node.id} has the document`, async () => {
+      const doc = docOf(await fetchUpdate(node, 'plan'));
+      assert.equal(doc.getText('text').toString(), text);
+      assert.equal(Buffer.compare(doc.getMap('values').get('photo'), photo), 0);
+      assert.deepEqual(doc.getMap('values').get('tree'), nested(65));
+      return true;
+    }, undefined, 250);
   }
 
   for (const [title, program] of [['upgraded', inkmesh], ['downgraded', inkmeshReleased]]) {
@@ -111,11 +137,12 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
         await change(node, program);
         await assertOneCluster(cluster.nodes);
         await drawPicture(at);
+        await editDocument(at);
         await healthy(node);
-        assert.deepEqual(await packagesAt(node), packages);
       }
       await complete(cluster.nodes, CHANNELS);
       await assertPictures();
+      for (const node of cluster.nodes) await assertDocument(node);
       for (const node of cluster.nodes) assert.equal((await node.status()).cluster_id, clusterId, node.id);
       const { changes, reset } = await followFeed(cluster.nodes[0], cursor, PICTURES);
       assert.deepEqual(pictures.slice(-3).filter(({ name }) => !changes.some(({ channel }) => channel === name)), []);
@@ -131,33 +158,32 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
   });
 });
 
-// `ways`: what the two old nodes are upgraded to. From 0.4.0, the cluster has three releases for a while.
-for (const [version, ways] of [['0.4.0', [inkmeshReleased, inkmesh]], ['0.3.0', [inkmesh, inkmesh]]]) {
-  it(`a rolling upgrade from ${version} says which nodes are too old, and loses nothing`, { skip: withoutReleased }, async (t) => {
-    const prepare = ({ nodes }) => nodes.forEach((node) => Object.assign(node, { program: keptRelease(version).program }));
-    const cluster = await Cluster.start({ timerScale: 10, settings: { replicas: 2, ack: 2 }, prepare });
-    t.after(() => cluster.stop());
-    const [first, ...others] = cluster.nodes;
-    await healthy(first);
-    await change(first, inkmesh);
-    await until('the new node names the old ones', async () => {
-      const problems = (await first.status()).problems.join('\n');
-      return others.every(({ id }) => new RegExp(`${id} runs release 0.4.0 or earlier.* upgrade ${id} to ${latest.version} or later`).test(problems));
-    });
-    const [atNew, atOld] = [first, others[0]].map((node) => new Client({ urls: [node.ws], name: `at_${node.id}` }));
-    t.after(() => Promise.all([atNew.close(), atOld.close()]));
-    const waiting = Promise.all(CHANNELS.map((channel) => atNew.publish(channel, 'new')));
-    await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'old')));
-    await change(others[0], ways[0]);
-    await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'between')));
-    await change(others[1], ways[1]);
-    await waiting;
-    await healthy(first);
-    for (const node of cluster.nodes) {
-      for (const channel of CHANNELS) assert.deepEqual((await read(node, channel)).strokes.map(({ data }) => data).sort(), ['"between"', '"new"', '"old"']);
+it('a revocation holds at each step of an upgrade and a downgrade, whichever release took it', async (test) => {
+  const prepare = async (created) => {
+    await requireTokens(created);
+    for (const node of created.nodes) node.program = inkmeshReleased;
+  };
+  const cluster = await Cluster.start({ nodes: 2, settings: { ack: 2 }, prepare });
+  test.after(() => cluster.stop());
+  const { issuer, adminToken, nodes } = cluster;
+  const revoked = [];
+  for (const program of [inkmesh, inkmeshReleased]) {
+    for (const changed of nodes) {
+      await change(changed, program);
+      await healthy(changed, adminToken);
+      for (const node of nodes) {
+        const sub = `user_${revoked.length}`;
+        revoked.push(issuer.token({ '*': 'write' }, { sub }));
+        const answer = await ask(node, '/revocations', adminToken, { sub, before: inSeconds(1), until: inSeconds(3600) });
+        assert.equal(JSON.parse(answer.text).copies, 2, answer.text);
+      }
+      for (const node of nodes) {
+        for (const token of revoked) await refuses(node, token);
+        assert.equal(await takes(node, adminToken), true);
+      }
     }
-  });
-}
+  }
+});
 
 describe(`a shorter file together with the upgrade from ${latest.name}`, () => {
   let cluster;
@@ -185,46 +211,5 @@ describe(`a shorter file together with the upgrade from ${latest.name}`, () => {
     await healthy(first);
     await Promise.all(cluster.nodes.slice(2).map((node) => node.kill()));
     for (const channel of channels) assert.equal((await read(first, channel)).strokes.length, 1, channel);
-  });
-});
-
-// The oldest kept stores are of format 2.
-const [oldest] = releases;
-describe(`a rolling upgrade where one disk still has the format of ${oldest.name}`, () => {
-  let cluster;
-  let seen;
-  before(async () => {
-    seen = await oldest.json('seen.json');
-    cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE } });
-    await unpack(path.join(oldest.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
-  });
-  after(() => cluster?.stop());
-
-  it('all nodes come to show all strokes', async () => {
-    const [first, second, third] = cluster.nodes;
-    const channels = Object.keys(seen.channels);
-    for (const node of [first, second]) {
-      node.program = inkmeshReleased;
-      node.start();
-    }
-    await Promise.all([first.ready(), second.ready()]);
-    const author = new Client({ urls: [first.ws] });
-    await author.publish('drawing_pen', { since: 'the last release' });
-    third.start(); // today's program finds format 2
-    await third.ready();
-    await assertOneCluster(cluster.nodes);
-    await complete(cluster.nodes, channels);
-    for (const node of [first, second]) await change(node, inkmesh);
-    await author.publish('drawing_pen', { since: 'today' });
-    await author.close();
-    await complete(cluster.nodes, channels);
-    for (const node of cluster.nodes) {
-      for (const [channel, then] of Object.entries(seen.channels)) {
-        const { strokes } = await read(node, channel);
-        const numbers = strokes.map(({ origin, seq }) => `${origin} ${seq}`);
-        assert.equal(new Set(numbers).size, then.strokes.length + (channel === 'drawing_pen' ? 2 : 0), `${node.id} ${channel}`);
-        for (const { origin, seq } of then.strokes) assert.ok(numbers.includes(`${origin} ${seq}`), `${node.id} ${channel} ${origin} ${seq}`);
-      }
-    }
   });
 });

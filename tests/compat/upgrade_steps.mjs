@@ -10,7 +10,7 @@ export async function startUntilFlush(node, flush) {
   const { cluster } = node;
   const library = await buildLibrary(cluster, 'upgrade_steps');
   const { env } = cluster;
-  cluster.env = { ...env, LD_PRELOAD: library, INKMESH_UPGRADE_FLUSH: String(flush) };
+  cluster.env = { ...env, LD_PRELOAD: `${library} ${env.LD_PRELOAD ?? ''}`, INKMESH_UPGRADE_FLUSH: String(flush) };
   node.start();
   cluster.env = env;
 }

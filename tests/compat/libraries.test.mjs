@@ -1,23 +1,27 @@
-// Applications that were built with the released npm packages work with today's nodes.
+// Applications that were built with the libraries of the last release work with today's nodes.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { JsonStore } from '../../docs/examples/json_store.mjs';
+import { PYTHON, addText, textOf } from '../e2e/back_ends/libraries.mjs';
 import { BoardWindow, sameScene } from '../e2e/support/board.mjs';
 import { launch } from '../e2e/support/browser.mjs';
 import { Cluster, temporaryFolder } from '../e2e/support/cluster.mjs';
-import { until } from '../e2e/support/process.mjs';
-import { installPackages, withPackages } from './released.mjs';
+import { run, until } from '../e2e/support/process.mjs';
+import { ask, refuses } from '../e2e/support/revocations.mjs';
+import { requireTokens } from '../e2e/support/tokens.mjs';
+import { installPackages, latest } from './released.mjs';
 import { serveReleasedBoard } from './released_board.mjs';
 import WebSocket from '../e2e/node_modules/ws/wrapper.mjs';
 
 let cluster;
 let folder;
-const packages = new Map(); // release -> the folders of its packages
+let packages; // their folders
 before(async () => {
   folder = await temporaryFolder();
-  for (const release of withPackages) packages.set(release, await installPackages(release, path.join(folder, release.name)));
+  packages = await installPackages(folder);
   cluster = await Cluster.start();
 });
 after(async () => {
@@ -25,14 +29,14 @@ after(async () => {
   await rm(folder, { recursive: true });
 });
 
-const clientOf = (release, number) => describe(`inkmesh-client of ${release.name}`, () => {
-  const named = (name) => `drawing_${name}_${number}`;
+describe(`inkmesh-client of ${latest.version}`, () => {
+  const named = (name) => `drawing_${name}`;
   let library;
   const opened = [];
   const violations = [];
 
   before(async () => {
-    library = await import(pathToFileURL(path.join(packages.get(release).client, 'esm/inkmesh.js')));
+    library = await import(pathToFileURL(path.join(packages.client, 'esm/inkmesh.js')));
   });
   after(() => opened.forEach(({ client }) => client.close()));
 
@@ -129,13 +133,65 @@ const clientOf = (release, number) => describe(`inkmesh-client of ${release.name
     assert.deepEqual(violations, []);
   });
 });
-withPackages.forEach(clientOf);
 
-describe('inkmesh-excalidraw of each release', () => {
+describe(`the libraries for back ends of ${latest.version}`, () => {
+  let secured;
+  let urls;
+  before(async () => {
+    secured = await Cluster.start({ nodes: 2, prepare: requireTokens });
+    urls = secured.nodes.map(({ http }) => http);
+    await addText(urls[0], secured.adminToken, 'plan', 'a plan');
+  });
+  after(() => secured?.stop());
+
+  /** What the program has revoked and deleted has ended, and its other token reads. */
+  async function assertEffects(prefix, [kept, revoked]) {
+    const [node] = secured.nodes;
+    await refuses(node, revoked);
+    assert.equal((await ask(node, `/channels/${prefix}_chat/strokes`, kept)).status, 200);
+    await until('the drawing is deleted', async () => (await node.get(`/channels/${prefix}_gone/strokes`)).status === 410);
+  }
+
+  it('inkmesh-client/server publishes, scrolls back, lists, mirrors, signs, revokes and deletes', async (test) => {
+    const { Client } = await import(pathToFileURL(path.join(packages.client, 'esm/server.js')));
+    const mesh = new Client(urls, { secret: secured.issuer.secret });
+    test.after(() => mesh.close());
+    for (const text of ['one', 'two', 'three']) await mesh.publish('node_chat', text);
+    await mesh.publish('node_gone', 1);
+    const newest = await mesh.history('node_chat', { last: 2 });
+    const earlier = await mesh.history('node_chat', { last: 2, before: newest.before });
+    assert.deepEqual([newest, earlier].map(({ strokes }) => strokes.map(({ data }) => data)), [['two', 'three'], ['one']]);
+    const channels = [];
+    for await (const { channel } of mesh.channels('node_')) channels.push(channel);
+    assert.deepEqual(channels.sort(), ['node_chat', 'node_gone']);
+    assert.equal((await mesh.connections({ user: 'nobody' })).total, 0);
+    assert.equal(textOf((await mesh.document('plan')).update), 'a plan');
+    const store = new JsonStore(path.join(folder, 'store.json'), (_, content) => content.visible().length);
+    await mesh.follow(store, { prefix: 'node_', untilIdle: true });
+    assert.deepEqual(Object.values(store.read().copies).sort(), [1, 3]);
+    const tokens = ['node_kept', 'node_revoked'].map((sub) => mesh.token({ sub, channels: { node_chat: 'read' } }));
+    await mesh.revoke({ sub: 'node_revoked', until: Date.now() + 7_200_000 });
+    await mesh.delete('node_gone');
+    await assertEffects('node', tokens);
+  });
+
+  it('inkmesh.py does the same, and reads events', async () => {
+    const program = fileURLToPath(new URL('manual_program.py', import.meta.url));
+    const { code, stdout, stderr } = await run(PYTHON, [program, latest.home, secured.issuer.secret, ...urls], { cwd: folder });
+    assert.equal(code, 0, stderr);
+    const { tokens, ...results } = JSON.parse(stdout);
+    assert.deepEqual(results, {
+      newest: ['two', 'three'], earlier: ['one'], channels: ['python_chat', 'python_gone'], connections: 0, document: true, mirrored: [1, 3], event: 'three',
+    });
+    await assertEffects('python', tokens);
+  });
+});
+
+describe(`inkmesh-excalidraw of ${latest.version}`, () => {
   let site;
   let browser;
   before(async () => {
-    site = await serveReleasedBoard(folder, [...packages.values()].map(({ excalidraw }) => excalidraw));
+    site = await serveReleasedBoard(folder, packages.excalidraw);
     browser = await launch();
   });
   after(async () => {
@@ -146,12 +202,8 @@ describe('inkmesh-excalidraw of each release', () => {
   it('shares a board with people who use the board of today', async () => {
     const [first, second] = cluster.nodes;
     const today = await BoardWindow.open(browser, second.http, 'released');
-    const released = [];
-    for (const i of withPackages.keys()) {
-      const query = `&release=${i}&node=${encodeURIComponent(first.http)}`;
-      released.push(await BoardWindow.open(browser, site.http, 'released', { query }));
-    }
-    const all = [today, ...released];
+    const released = await BoardWindow.open(browser, site.http, 'released', { query: `&node=${encodeURIComponent(first.http)}` });
+    const all = [today, released];
     const shows = (count) => until(`${count} shapes`, async () =>
       (await Promise.all(all.map((window) => window.scene()))).every((scene) => scene.length === count));
     await until('everybody sees all people', async () => {
@@ -160,24 +212,20 @@ describe('inkmesh-excalidraw of each release', () => {
     });
 
     await today.draw('o', [300, 300], [420, 450]);
-    let shapes = 1;
-    for (const [i, window] of released.entries()) {
-      await window.page.mouse.click(900, 200); // keys reach the editor after a click
-      await window.draw('r', [500 + 100 * i, 300], [560 + 100 * i, 400]);
-      await shows(++shapes);
-      // Others also see unsaved changes. In 0.1.0, a shape that is undone before it is saved comes back briefly, and a redo then is lost.
-      await window.saved();
-      await window.page.keyboard.press('Control+z');
-      await shows(shapes - 1);
-      await window.saved();
-      await window.page.keyboard.press('Control+Shift+z');
-      await shows(shapes);
-    }
+    await released.page.mouse.click(900, 200); // keys reach the editor after a click
+    await released.draw('r', [500, 300], [560, 400]);
+    await shows(2);
+    await released.saved();
+    await released.page.keyboard.press('Control+z');
+    await shows(1);
+    await released.saved();
+    await released.page.keyboard.press('Control+Shift+z');
+    await shows(2);
 
-    const node = cluster.node(await until('a node', async () => (await released[0].state()).node));
+    const node = cluster.node(await until('a node', async () => (await released.state()).node));
     assert.equal((await node.stop()).code, 0);
-    for (const [i, window] of released.entries()) await window.draw('r', [500 + 100 * i, 500], [560 + 100 * i, 600]);
-    await shows(shapes + released.length);
+    await released.draw('r', [500, 500], [560, 600]);
+    await shows(3);
     await sameScene(all);
     assert.deepEqual(all.flatMap(({ errors }) => errors), []);
   });
