@@ -77,4 +77,30 @@ inline std::size_t cursor_bytes_max(const Channel& channel, const Cursor& cursor
   return channel.size() + (cursor.size() + 2) * origin_bytes;
 }
 
+/// How a run of the nightly backup has ended. Nodes send and store the numbers, so new values go at the end.
+enum class NightlyResult : std::uint8_t {
+  none,
+  saved,
+  saved_locally,
+  wrong_settings,
+  not_mounted,
+  not_copied,
+  no_repository,
+  other_repository,
+  wrong_password,
+  not_saved,
+  not_expired,
+  saved_with_added_password,  ///< only in stored records
+};
+
+/// Tells a node how backups go, for `inkmesh status` and the alerts. Figures that are missing stay as they are.
+struct BackupNotice {
+  /// Since the start of a complete run. It is no date, because the backup's machine has another clock.
+  std::optional<std::uint64_t> age_s = {};
+  std::optional<std::uint64_t> warn_after_s = {};
+  NightlyResult result = NightlyResult::none;
+};
+
+struct BackupNoted {};
+
 }  // namespace inkmesh

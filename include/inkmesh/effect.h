@@ -13,6 +13,7 @@
 #include "inkmesh/event.h"
 #include "inkmesh/mesh_message.h"
 #include "inkmesh/painting_place.h"
+#include "inkmesh/problem.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -126,6 +127,7 @@ struct SendError {
   std::uint32_t retry_ms = 0;  ///< when to try again; 0: not given
   Channel channel = {};        ///< if the error ends a subscription
   std::uint64_t limit = 0;     ///< with storage_full: the drawing's size limit in bytes. 0: the store is full
+  std::optional<ProblemCode> problem = {};  ///< tells it from other errors with this `code`
 };
 
 struct Present {

@@ -121,6 +121,8 @@ struct Publish {
   std::uint64_t announced_bytes = 0;       ///< of the strokes that must follow it, and must fit too
   std::string caller = {};                 ///< for the log, if it removes something permanently: "user ann"
   std::uint64_t share = 0;                 ///< see ConnOpened
+  bool replaces = false;                   ///< it is a version of the shape whose stroke it removes
+  RangeSet finished = {};                  ///< only the core sets it: the marks of the shapes that it finishes
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -350,7 +352,7 @@ struct PeerDialled {
   bool has_former_key = false;  ///< see SetPeers::former_keys
 };
 
-/// A peer's Hello is in another version of the mesh protocol, or in ours but from a release before 0.5.0. No other message of it can be read.
+/// A peer's Hello is in another version of the mesh protocol, or lacks one of kRequiredCapabilities. No other message of it can be read.
 struct OtherVersion {
   NodeId peer;
   std::uint8_t version = 0;

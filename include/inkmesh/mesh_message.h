@@ -58,14 +58,12 @@ struct GossipMessage {
 /// A group of messages that not every release understands. The bits are sent, and never reused.
 enum class Capability : std::uint64_t {
   none = 0,
-  /// LogsGiven and LossReport, since release 0.5.0. A process without it is no peer: see wire::is_outdated()
-  merges = 128,
-  history = 256,    ///< HistoryGiven, since release 1.0.0
-  sizes = 512,      ///< SizeReport and SizesWanted, since release 1.0.0
-  backlogs = 1024,  ///< BacklogReport, since release 1.0.0
+  backup_notices = 2048,  ///< BackupNotice
 };
-/// Those of this release. The bits below 128 must stay, because release 0.5.0 checks them before it sends older messages.
-constexpr std::uint64_t kCapabilities = 2047;
+/// The bits of messages that every peer understands. A process that lacks one is refused: see wire::is_outdated().
+constexpr std::uint64_t kRequiredCapabilities = 128 | 256 | 512 | 1024;
+/// Those of this release.
+constexpr std::uint64_t kCapabilities = kRequiredCapabilities | static_cast<std::uint64_t>(Capability::backup_notices);
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -427,15 +425,11 @@ struct LinkMessage
 
 /// What a peer must have announced to be sent the question or the message.
 inline Capability capability_for(const Question& question) {
-  if (std::holds_alternative<HistoryGiven>(question)) return Capability::history;
-  if (std::holds_alternative<SizesWanted>(question)) return Capability::sizes;
-  return std::holds_alternative<LogsGiven>(question) ? Capability::merges : Capability::none;
+  return std::holds_alternative<BackupNotice>(question) ? Capability::backup_notices : Capability::none;
 }
 inline Capability capability_for(const LinkMessage& message) {
-  if (const auto* const asked = std::get_if<SurveyQuestion>(&message)) return capability_for(asked->question);
-  if (std::holds_alternative<SizeReport>(message)) return Capability::sizes;
-  if (std::holds_alternative<BacklogReport>(message)) return Capability::backlogs;
-  return std::holds_alternative<LossReport>(message) ? Capability::merges : Capability::none;
+  const auto* const asked = std::get_if<SurveyQuestion>(&message);
+  return asked == nullptr ? Capability::none : capability_for(asked->question);
 }
 
 /// All messages of one turn to one peer.

@@ -106,7 +106,6 @@ struct StartFacts {
   NodeList file;             ///< the list in the cluster file, which may lack `self`
   std::string address = {};  ///< of this node's mesh port in that file; empty: it is not listed
   bool is_empty = false;     ///< the store has neither drawings nor deletions
-  bool forget_cluster = false;
 };
 
 struct StartPlan {

@@ -8,11 +8,11 @@
 
 #include "inkmesh/problem.h"
 
-// X(code, kind, meaning, remedy). A code is never renamed or removed. Only its name leaves the process, so the order is free. The kinds:
+// X(code, kind, meaning, remedy). Scripts depend on the codes. Only their names leave the process, so the order is free. The kinds:
 //   reason   why a node accepts no clients. It is in `reasons` of /readyz and /status, and also in `problems`
 //   problem  needs action, and fails `inkmesh status --check`
 //   note     needs no action
-//   refusal  the field `problem` of an HTTP error
+//   refusal  the field `problem` of an error, or the end of a reason (model/coded_reason.h)
 // `python3 tests/house/problems_test.py --write` writes docs/reference/problems.md from these rows.
 // clang-format off
 #define INKMESH_PROBLEMS(X) \
@@ -67,7 +67,7 @@
   X(damage_unlisted, problem, "The disk may have more damaged strokes than the node lists.", "Keep the folders of all nodes until the next scrub has ended.") \
   X(disk_failing, problem, "The disk needed 10 repairs or more in 7 days.", "Move the store to another disk.") \
   X(strokes_lost, problem, "Strokes were damaged, and no node has a copy.", "Restore a backup that has them.") \
-  X(losses_unlisted, problem, "More drawings have lost strokes than the node can name.", "`inkmesh restore` names those that a backup has.") \
+  X(losses_unlisted, problem, "More drawings have lost strokes than the node can name.", "`inkmesh restore` brings back those that a backup has.") \
   X(fork, problem, "Two nodes store different data for the same strokes.", "Find the node that is wrong, and refill its store.") \
   X(documents_nearly_full, problem, "Yjs documents use over 80 % of `limits.document`.", "Raise the limit, or delete content.") \
   X(documents_full, problem, "Yjs documents have reached `limits.document`, and refuse edits.", "Raise the limit, or delete content.") \
@@ -83,7 +83,18 @@
   X(admin_address, refusal, "The admin address does not serve this path.", "Use the node's client address.") \
   X(listing_restricted, refusal, "The cluster has no `auth`, so only local callers get the names of drawings.", "Ask at the admin address, or on the node's machine without a proxy.") \
   X(body_too_large, refusal, "The request's body is over the limit of its route.", "Send smaller parts. For a Yjs document, you can also raise `limits.document_message`.") \
-  X(until_missing, refusal, "The node cannot know when the revoked tokens expire.", "Add `until` to the revocation.")
+  X(until_missing, refusal, "The node cannot know when the revoked tokens expire.", "Add `until` to the revocation.") \
+  X(origin_refused, refusal, "`origins` does not list the page's origin.", "Add the origin to the cluster file, and reload.") \
+  X(token_required, refusal, "The client has sent no token, and `auth.anonymous` allows nothing.", "Send a token. If you did, check that no proxy removes it.") \
+  X(token_expired, refusal, "The token has expired.", "Get a new token.") \
+  X(token_revoked, refusal, "The token was revoked.", "Get a new token.") \
+  X(token_key_removed, refusal, "The key that signed the token was removed while the client was connected.", "Get a token that a current key has signed.") \
+  X(token_invalid, refusal, "The token is refused for another reason, which the text names.", "Correct the token.") \
+  X(right_missing, refusal, "The token lacks a right that the request needs.", "Use a token with that right.") \
+  X(right_needs_token, refusal, "The client has sent no token, and `auth.anonymous` lacks a right that the request needs.", "Send a token with that right.") \
+  X(document_deleted, refusal, "The Yjs document was deleted.", "Discard local copies, and use another room.") \
+  X(drawing_full, refusal, "A Yjs edit would exceed the drawing's `size_limits`. The limit in bytes follows the code.", "Delete content, or raise the limit.") \
+  X(node_full, refusal, "The node's store has no space for a Yjs edit.", "Free space on its disk, or raise `storage.map_size`. The client sends the edit again.")
 // clang-format on
 
 namespace inkmesh {

@@ -55,7 +55,7 @@ struct NamesWanted {
 struct SizesWanted {
   /// The numbers are sent.
   enum class Kind : std::uint8_t {
-    names,    ///< the answer to `names`
+    names,    ///< all that `names` selects
     largest,  ///< the `limit` largest drawings and documents that pass `prefix`, the largest first
     files,    ///< those of the drawing `prefix`, by their channels
   };
@@ -74,13 +74,14 @@ struct StatusWanted {
   Channel channel = {};  ///< as in `/status?channel=`; may be empty
 };
 
-using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted,
-                              LogsGiven, HistoryGiven, SizesWanted>;
+using Question = std::variant<ChangesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted, LogsGiven,
+                              HistoryGiven, SizesWanted, BackupNotice>;
 
 /// `inkmesh backup` or `inkmesh restore` asks it.
 inline bool is_for_backup(const Question& question) {
   return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question) ||
-         std::holds_alternative<LogsGiven>(question) || std::holds_alternative<HistoryGiven>(question);
+         std::holds_alternative<LogsGiven>(question) || std::holds_alternative<HistoryGiven>(question) ||
+         std::holds_alternative<BackupNotice>(question);
 }
 
 // ---- answers ----------------------------------------------------------------------------------------------------------
@@ -120,8 +121,8 @@ struct StatusReport {
 constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
 
 /// In the order of Question.
-using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport, Receipts,
-                              HistoryReceipt, SizePage>;
+using Findings = std::variant<ChangePage, ConnectionPage, CopyPage, StrokePage, StatusReport, Receipts, HistoryReceipt,
+                              SizePage, BackupNoted>;
 
 // ---- between nodes ----------------------------------------------------------------------------------------------------
 

@@ -1,4 +1,4 @@
-// The channels of the web pages' boards. web/common/address.js has the same rule.
+// The channels of the web pages' boards. web/pages/common/address.js has the same rule.
 #pragma once
 
 #include <strings.h>

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/hex.h"
 #include "base/utf8.h"
 
 namespace inkmesh {
@@ -29,11 +30,8 @@ inline char32_t take_character(std::string_view& text) {
 
 /// Appends the character, or an escape such as `\u001b` if it is unprintable.
 inline void append_printable(std::string& out, char32_t character) {
-  constexpr std::string_view digits = "0123456789abcdef";
   if (!is_unprintable(character)) return append_utf8(out, character);
-  out += "\\u";
-  for (const unsigned shift : {12U, 8U, 4U, 0U})
-    out += digits[character >> shift & 15U];
+  out += "\\u" + hex_of(character, 4);
 }
 
 /// The text with unprintable characters as escapes, and each backslash doubled.

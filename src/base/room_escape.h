@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/hex.h"
 #include "base/percent_encoding.h"
 #include "base/reserved_names.h"
 
@@ -13,19 +14,11 @@ namespace inkmesh {
 
 /// `yjs:` and the room. Bytes other than `A-Z a-z 0-9 _ . -` become `:` and two digits. The result may be too long for a channel.
 inline std::string escaped_room(std::string_view room) {
-  constexpr std::string_view digits = "0123456789abcdef";
   constexpr std::string_view marks = "_.-";
   std::string drawing(kRoomPrefix);
   for (const char c : room) {
     const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (letter || marks.find(c) != std::string_view::npos) {
-      drawing += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    drawing += ':';
-    drawing += digits[byte >> 4U];
-    drawing += digits[byte & 15U];
+    drawing += letter || marks.find(c) != std::string_view::npos ? std::string(1, c) : ':' + hex_of({&c, 1});
   }
   return drawing;
 }

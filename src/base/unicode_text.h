@@ -1,50 +1,75 @@
-// Text files as editors and shells save them.
+// Text as editors and shells save it: UTF-8 or UTF-16 of either byte order, with or without a byte order mark.
 #pragma once
 
+#include <unistr.h>
+
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/utf8.h"
 
 namespace inkmesh {
 
-enum class TextEncoding { utf8, utf16_little, utf16_big };
-
-/// Recognizes UTF-16 by its byte order mark, or by two ASCII characters at its beginning. Everything else counts as UTF-8.
-inline TextEncoding encoding_of(std::string_view bytes) {
-  if (bytes.size() < 4) return TextEncoding::utf8;
-  const auto is_zero = [bytes](std::size_t at) { return bytes[at] == '\0'; };
-  const bool is_little = bytes.substr(0, 2) == "\xFF\xFE" || (!is_zero(0) && is_zero(1) && is_zero(3));
-  // UTF-32 begins like UTF-16 with a zero character behind it.
-  if (is_little && !(is_zero(2) && is_zero(3))) return TextEncoding::utf16_little;
-  const bool is_big = bytes.substr(0, 2) == "\xFE\xFF" || (is_zero(0) && !is_zero(1) && is_zero(2));
-  return is_big ? TextEncoding::utf16_big : TextEncoding::utf8;
-}
-
-/// The text without a byte order mark, and converted if it is UTF-16. Half of a surrogate pair becomes U+FFFD.
-inline std::string as_utf8(std::string_view bytes) {
-  const TextEncoding encoding = encoding_of(bytes);
-  std::string text(encoding == TextEncoding::utf8 ? bytes : std::string_view());
-  const std::size_t high = encoding == TextEncoding::utf16_little ? 1 : 0;
-  const auto unit = [&](std::size_t at) -> char32_t {
-    if (at + 1 >= bytes.size()) return 0;
-    return char32_t{static_cast<unsigned char>(bytes[at + high])} << 8U |
-           static_cast<unsigned char>(bytes[at + 1 - high]);
-  };
-  for (std::size_t at = 0; encoding != TextEncoding::utf8 && at + 1 < bytes.size(); at += 2) {
-    char32_t character = unit(at);
-    if ((character & 0xFC00U) == 0xD800U && (unit(at + 2) & 0xFC00U) == 0xDC00U) {
-      at += 2;
-      character = 0x10000U + ((character & 0x3FFU) << 10U | (unit(at) & 0x3FFU));
-    } else if ((character & 0xF800U) == 0xD800U) {
-      character = 0xFFFD;
+/// Turns bytes into UTF-8 as they arrive. UTF-16 without a byte order mark must begin with an ASCII character, and its invalid parts
+/// become U+FFFD. All other bytes pass unchanged, so the parser of the text must check them.
+class TextDecoder {
+ public:
+  /// An incomplete character is returned by the next call. `is_last`: there is no next call.
+  std::string take(std::string_view bytes, bool is_last) {
+    pending_ += bytes;
+    if (encoding_ == Encoding::unknown) {
+      if (!is_last && pending_.size() < (pending_[0] == '\xEF' ? 3U : 2U)) return {};
+      take_start();
     }
-    append_utf8(text, character);
+    return encoding_ == Encoding::utf8 ? std::exchange(pending_, {}) : take_utf16(is_last);
   }
-  constexpr std::string_view mark = "\xEF\xBB\xBF";
-  if (text.compare(0, mark.size(), mark) == 0) text.erase(0, mark.size());
-  return text;
+
+ private:
+  enum class Encoding { unknown, utf8, utf16_little, utf16_big };
+
+  void take_start() {
+    const auto take_mark = [this](std::string_view mark) {
+      const bool has_mark = pending_.compare(0, mark.size(), mark) == 0;
+      if (has_mark) pending_.erase(0, mark.size());
+      return has_mark;
+    };
+    if (take_mark("\xEF\xBB\xBF")) {
+      encoding_ = Encoding::utf8;
+    } else if (take_mark("\xFE\xFF") || pending_.find('\0') == 0) {
+      encoding_ = Encoding::utf16_big;
+    } else {
+      encoding_ = take_mark("\xFF\xFE") || pending_.find('\0') == 1 ? Encoding::utf16_little : Encoding::utf8;
+    }
+  }
+
+  std::string take_utf16(bool is_last) {
+    const std::size_t high = encoding_ == Encoding::utf16_little ? 1 : 0;
+    const auto byte = [this](std::size_t at) { return static_cast<unsigned char>(pending_[at]); };
+    std::vector<std::uint16_t> units;
+    for (std::size_t at = 0; at + 1 < pending_.size(); at += 2)
+      units.push_back(static_cast<std::uint16_t>(byte(at + high) << 8U | byte(at + 1 - high)));
+    if (!is_last && !units.empty() && (units.back() & 0xFC00U) == 0xD800U) units.pop_back();  // half of a pair
+    pending_.erase(0, 2 * units.size());
+    std::string text;
+    for (std::size_t at = 0; at < units.size();) {
+      ucs4_t character = 0;
+      at += static_cast<std::size_t>(u16_mbtouc(&character, &units[at], units.size() - at));
+      append_utf8(text, character);
+    }
+    if (is_last && !pending_.empty()) text += "\uFFFD";
+    return text;
+  }
+
+  Encoding encoding_ = Encoding::unknown;
+  std::string pending_;
+};
+
+inline std::string as_utf8(std::string_view bytes) {
+  return TextDecoder().take(bytes, true);
 }
 
 }  // namespace inkmesh

@@ -191,6 +191,7 @@ void Core::Parts::end_turn() {
     if (is_stream(closed->first)) lingering.keep(*closed->second);
     leave(closed->first, *closed->second);
   }
+  delayed.flush();
   repeated.flush();
   merges.advance();
   history_intake.advance();

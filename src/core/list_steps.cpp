@@ -45,13 +45,6 @@ void Core::Parts::advance_list_change() {
 
 void Core::Parts::begin_move() {
   turn.log(Severity::info, "all nodes have the new node list: strokes move to their new homes");
-  for (const NodeIx peer : cluster.peers()) {
-    if (cluster.next()->has(peer) || !membership.reachable(peer) || membership.understands(peer, Capability::history))
-      continue;
-    turn.log(Severity::warning, cluster.id(peer) +
-                                    " runs an older release, and leaves without handing off its erased strokes. "
-                                    "Upgrade its package before you run `inkmesh retire` there");
-  }
   cluster.begin_move();
   logs.follow_lists();
   list_change.on_step(ListStep::begin_move);

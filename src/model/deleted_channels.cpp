@@ -7,6 +7,8 @@
 
 #include <openssl/sha.h>
 
+#include "base/hex.h"
+
 namespace inkmesh::core {
 namespace {
 
@@ -49,13 +51,7 @@ std::uint64_t DeletedChannels::hash_in(std::string_view name) {
 }
 
 std::string DeletedChannels::deletion_with(std::string_view name) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text = "\"";
-  for (const char byte : name) {
-    text.push_back(digits[static_cast<unsigned char>(byte) >> 4U]);
-    text.push_back(digits[static_cast<unsigned char>(byte) & 15U]);
-  }
-  return text + '"';
+  return '"' + hex_of(name) + '"';
 }
 
 std::optional<DeletionPlace> DeletedChannels::find(const Channel& channel) const {

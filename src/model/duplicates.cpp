@@ -11,7 +11,7 @@
 namespace inkmesh::core {
 namespace {
 
-/// Pairs that are watched for a later removal: two for each retried stroke. Compaction finds the orphans among further ones.
+/// Pairs that are watched for a later removal: two for each retried stroke.
 constexpr std::size_t kWatchedPairsMax = 4000;
 constexpr std::size_t kOrphansPerRemoval = 500;
 
@@ -42,6 +42,7 @@ bool Duplicates::apply(const RangeSet& removes) {
     if (is_orphan) orphans.emplace_back(pair.stroke.origin, RangeSet::Ranges{pair.stroke.seqs});
     if (is_orphan || ++watched <= kWatchedPairsMax) pairs_.push_back(std::move(pair));
   }
+  is_partial_ = is_partial_ || watched > kWatchedPairsMax;
   const RangeSet before = std::exchange(orphans_, RangeSet(std::move(orphans)));
   return !(before == orphans_);
 }
@@ -94,6 +95,7 @@ bool Duplicates::has_copy_in(const Stroke& stroke, const Cursor& cursor) const {
 void DuplicateFinder::add(const Stroke& entry) {
   if (const auto removes = credible_removes(entry)) add_removes(*removes);
   unproven_.add(entry);
+  shapes_.add(entry);
   const NumberRange seqs{first_seq(entry), entry.seq};
   if (has_op(entry) && !entry.data.empty())
     clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, entry.ts, false});
@@ -157,6 +159,7 @@ Duplicates DuplicateFinder::finish() {
   }
   UnprovenFinder::Found unproven = unproven_.finish(removed_);
   found.unproven_ = std::move(unproven.removes);
+  found.unproven_.add(shapes_.removal_of_finished(removed_));
   found.apply(removed_);
   std::stable_sort(found.pairs_.begin(), found.pairs_.end(), [](const auto& a, const auto& b) {
     return std::tie(a.stroke.origin, a.stroke.seqs.first) < std::tie(b.stroke.origin, b.stroke.seqs.first);

@@ -10,7 +10,7 @@
 //
 // A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them.
 //
-// A stroke that a removal lists only as unproven is an orphan too (unproven_removals.h).
+// A stroke that a removal lists only as unproven is an orphan too (unproven_removals.h), and so is a version of a finished shape (shapes.h).
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,7 @@
 #include "inkmesh/painting_place.h"
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
+#include "model/shapes.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::core {
@@ -35,7 +36,11 @@ class Duplicates {
   bool apply(const RangeSet& removes);
 
   bool empty() const {
-    return pairs_.empty() && unproven_.empty();
+    return pairs_.empty() && unproven_.empty() && !is_partial_;
+  }
+  /// True if there are too many pairs to watch. apply() then misses orphans, so each removal needs a new search.
+  bool is_partial() const {
+    return is_partial_;
   }
   /// The strokes that need a removal, by origin.
   const RangeSet& orphans() const {
@@ -79,12 +84,13 @@ class Duplicates {
   bool has_copy(std::string_view origin, Seq seq, const Test& test) const;
 
   std::vector<Pair> pairs_;  ///< by the origin and number of Pair::stroke
-  RangeSet unproven_;        ///< the `removes` that unproven removals still need
+  RangeSet unproven_;        ///< the `removes` that unproven removals and finished shapes still need
   OpenRanges open_;
   RangeSet orphans_;
+  bool is_partial_ = false;
 };
 
-/// Finds the duplicates among all entries of a channel. It takes 64 bytes for each stroke, and 250 for each client with strokes.
+/// Finds the duplicates among all entries of a channel. It takes 150 bytes for each stroke, and 350 for each client with strokes.
 class DuplicateFinder {
  public:
   /// A stroke or gap of the log, or a stroke of the history, in any order.
@@ -93,6 +99,9 @@ class DuplicateFinder {
   /// All `removes` so far, and the numbers of all gaps.
   const RangeSet& removed() const {
     return removed_;
+  }
+  bool has_later_versions() const {
+    return shapes_.has_later_versions();
   }
   /// To be called once.
   Duplicates finish();
@@ -119,6 +128,7 @@ class DuplicateFinder {
   std::map<ClientName, ByOrigin> clients_;
   std::vector<PackedGap> gaps_;
   UnprovenFinder unproven_;
+  ShapeIndex shapes_;
   RangeSet removed_;
 };
 

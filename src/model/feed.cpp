@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hex.h"
 #include "base/room_escape.h"
 #include "base/text.h"
 #include "inkmesh/access.h"
@@ -45,10 +46,7 @@ std::uint64_t version_of(const Cursor& cursor) {
 }
 
 std::string version_text(std::uint64_t version) {
-  std::string text(2 * sizeof version, '0');
-  for (auto digit = text.rbegin(); version != 0; version >>= 4U)
-    *digit++ = "0123456789abcdef"[version & 15U];
-  return text;
+  return hex_of(version, 2 * sizeof version);
 }
 
 DrawingEntry entry_of(const std::vector<StoredHead>& heads) {
@@ -121,6 +119,7 @@ std::size_t bytes_max_of(const Question& question) {
 }
 
 std::size_t bytes_max_of(const Findings& findings) {
+  if (std::holds_alternative<BackupNoted>(findings)) return 0;
   if (const auto* const status = std::get_if<StatusReport>(&findings)) return status->json.size();
   std::size_t bytes = 0;
   if (const auto* const copies = std::get_if<CopyPage>(&findings)) {
@@ -146,7 +145,6 @@ std::size_t bytes_max_of(const Findings& findings) {
   constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;
   constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;
   if (const auto* const changes = std::get_if<ChangePage>(&findings)) return changes->entries.size() * entry_bytes;
-  if (const auto* const names = std::get_if<NamePage>(&findings)) return names->entries.size() * entry_bytes;
   if (const auto* const sizes = std::get_if<SizePage>(&findings)) return sizes->names.entries.size() * entry_bytes;
   return std::get<ConnectionPage>(findings).entries.size() * connection_bytes;
 }

@@ -54,12 +54,15 @@ std::string implicit_shape(std::string_view client, Op op) {
   return std::to_string(op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
 }
 
-const std::string* replacement_mark_of(const Stroke& entry) {
-  if (entry.data.empty() || entry.removes == nullptr) return nullptr;
-  for (const auto& [name, ranges] : entry.removes->entries()) {
+const std::string* replacement_mark_in(const RangeSet& removes) {
+  for (const auto& [name, ranges] : removes.entries()) {
     if (is_replacement_mark(name)) return &name;
   }
   return nullptr;
+}
+
+const std::string* replacement_mark_of(const Stroke& entry) {
+  return entry.data.empty() || entry.removes == nullptr ? nullptr : replacement_mark_in(*entry.removes);
 }
 
 std::string shape_of(const Stroke& entry) {
@@ -81,7 +84,7 @@ bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs)
 
 void add_removed_strokes(const RangeSet& removes, RangeSet& all) {
   for (const auto& [name, ranges] : removes.entries()) {
-    if (is_replacement_mark(name)) continue;
+    if (is_replacement_mark(name) || ends_with(name, kOriginal)) continue;
     for (const NumberRange& range : ranges)
       all.add(name, range);
   }

@@ -4,6 +4,7 @@
 //   EPOCH~expunged      a person removes these strokes for good, also from the history, whether they were removed before or not.
 //                       EPOCH is that of their origin
 //   EPOCH~outdated      a node does the same: `keep` says so, or the strokes are duplicates of a removed one
+//   NAME~finished       all versions of a shape are removed for good: see shapes.h
 //   NAME~replaced       for clients: see is_replacement_mark()
 #pragma once
 
@@ -19,6 +20,8 @@ namespace inkmesh::core {
 
 constexpr std::string_view kExpunged = "~expunged";
 constexpr std::string_view kOutdated = "~outdated";
+constexpr std::string_view kFinished = "~finished";
+constexpr std::string_view kOriginal = "~original";  ///< see unproven_removals.h
 
 /// The part of an origin behind `~`.
 std::string_view epoch_of(std::string_view origin);
@@ -26,8 +29,10 @@ std::string_view epoch_of(std::string_view origin);
 std::string_view forgotten_epoch(std::string_view name);
 
 /// The `NAME~replaced` by which later versions of a shape refer to a first version that has none. Equals shapeOf() in
-/// web/client/drawing.js.
+/// web/packages/client/drawing.js.
 std::string implicit_shape(std::string_view client, Op op);
+/// Its `NAME~replaced`, or null.
+const std::string* replacement_mark_in(const RangeSet& removes);
 /// The `NAME~replaced` of a stroke that is a later version of a shape. Null for all other entries.
 const std::string* replacement_mark_of(const Stroke& entry);
 /// That name, or else the implicit one. Empty for an entry without data.
@@ -37,7 +42,7 @@ std::string shape_of(const Stroke& entry);
 std::string marked_name(std::string_view origin, std::string_view mark);
 /// True if `removes` has any of these numbers under that name.
 bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs);
-/// Adds `removes` to `all`, without the names that only mark versions.
+/// Adds `removes` to `all`, without the names that describe only their own stroke: `NAME~replaced` and `HASH~original`.
 void add_removed_strokes(const RangeSet& removes, RangeSet& all);
 
 /// True if the removal removes some strokes for good. `mark`: under this one; empty: under either.

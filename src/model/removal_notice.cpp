@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include "base/hex.h"
+
 namespace inkmesh::core {
 namespace {
 
@@ -12,12 +14,9 @@ constexpr std::size_t kNoticeHashDigits = 16;
 }  // namespace
 
 std::string notice_data(const std::vector<std::uint64_t>& hashes) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string data(kNoticeBegin);
-  for (const std::uint64_t hash : hashes) {
-    for (std::size_t place = kNoticeHashDigits; place-- > 0;)
-      data.push_back(digits[(hash >> (4 * place)) & 15U]);
-  }
+  for (const std::uint64_t hash : hashes)
+    data += hex_of(hash, kNoticeHashDigits);
   return data + '"';
 }
 

@@ -1,5 +1,5 @@
 // A notice is a third kind of stroke of kDeletionsChannel. It lists drawings in which strokes were removed permanently, by their
-// channel_hash(), because names may be personal data. Release 0.4.0 stores such a stroke and ignores it, because its data has the form of
+// channel_hash(), because names may be personal data. Its data has the form of
 // neither a deletion nor a revocation.
 #pragma once
 

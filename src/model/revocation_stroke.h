@@ -1,5 +1,5 @@
 // A revocation is a second kind of stroke of kDeletionsChannel, so it is replicated, acknowledged and caught up with like a deletion.
-// Release 0.2.0 stores such a stroke and ignores it, because its data does not have the form of a deletion.
+// Its data does not have the form of a deletion.
 #pragma once
 
 #include <optional>

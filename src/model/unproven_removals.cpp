@@ -12,9 +12,8 @@ namespace inkmesh::core {
 namespace {
 
 constexpr std::string_view kUnproven = "~unproven";
-constexpr std::string_view kOriginal = "~original";
 constexpr std::size_t kOpenRangesMax = 256;
-/// Twice the most by which a node takes a peer's clock to be ahead. Equals UNPROVEN_LEAD_US in web/client/drawing.js.
+/// Twice the most by which a node takes a peer's clock to be ahead. Equals UNPROVEN_LEAD_US in web/packages/client/drawing.js.
 constexpr TimeUs kUnprovenLeadUs = 120'000'000;
 
 std::optional<std::uint64_t> decimal_of(std::string_view digits) {

@@ -39,7 +39,7 @@ std::string unproven_name(const RemovalTarget& target, TimeUs latest);
 /// The highest time of its unproven names; 0: it has none. `mark`: only of those with this one.
 TimeUs latest_unproven(const RangeSet& removes, std::optional<std::string_view> mark = std::nullopt);
 
-/// The stroke's `removes` without unproven names whose time lies too far after its own. No node writes those, but a node of 0.5.0 accepts them
+/// The stroke's `removes` without unproven names whose time lies too far after its own. No node writes those, but strokes from before 1.0.0 can have them
 /// from a client. Null if the stroke removes nothing.
 std::shared_ptr<const RangeSet> credible_removes(const Stroke& stroke);
 

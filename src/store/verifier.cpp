@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/hex.h"
 
 namespace inkmesh::store {
 namespace {
@@ -26,16 +27,6 @@ constexpr std::chrono::minutes kWaitMax{1};
 // After each part the thread rests for this many times as long as the part took: clients need the disk.
 constexpr int kRestFactor = 19;
 constexpr int kRestFactorAsked = 3;
-
-std::string to_hex(const std::string& bytes) {
-  constexpr const char* digits = "0123456789abcdef";
-  std::string hex;
-  for (const char byte : bytes) {
-    hex.push_back(digits[static_cast<unsigned char>(byte) >> 4U]);
-    hex.push_back(digits[static_cast<unsigned char>(byte) & 15U]);
-  }
-  return hex;
-}
 
 std::string from_hex(const std::string& hex) {
   std::string bytes;
@@ -86,7 +77,7 @@ void Verifier::save() {
     const MutexLock lock(mutex_);
     if (std::exchange(is_saved_, true)) return;
     text << progress_.whole_us << ' ' << progress_.began_us << ' ' << progress_.checked_bytes << ' '
-         << progress_.damaged << ' ' << to_hex(place_);
+         << progress_.damaged << ' ' << hex_of(place_);
   }
   // On a full disk the next process begins the pass anew. The writer reports a broken one.
   store_.put_meta({{kProgressEntry, text.str()}});

@@ -186,4 +186,18 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryReceipt& m) {
   ar(EnumByte{state, HistoryReceipt::State::unsteady}, NameList{homes, valid_node_id, kEntriesMax});
 }
 
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, BackupNotice& m) {
+  auto& [age_s, warn_after_s, result] = m;
+  for (std::optional<std::uint64_t>* const figure : {&age_s, &warn_after_s}) {
+    bool is_given = figure->has_value();
+    ar(is_given);
+    if (is_given) ar(Number{*figure ? **figure : figure->emplace()});
+  }
+  ar(EnumByte{result, NightlyResult{UINT8_MAX}});  // later releases may add results
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& /*ar*/, BackupNoted& /*m*/) {}
+
 }  // namespace inkmesh::wire

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/json_writer.h"
+#include "inkmesh/problem_codes.h"
 #include "model/feed.h"
 #include "wire/client_codec.h"
 #include "wire/readable.h"
@@ -290,6 +291,7 @@ void append(std::string& out, const SendError& answer) {
   if (answer.id) put(out, R"(,"id":)", *answer.id);
   put(out, R"(,"code":")", name_of(answer.code), R"(","message":)");
   append_json_string(out, answer.message);
+  if (answer.problem) put(out, R"(,"problem":")", name_of(*answer.problem), "\"");
   if (answer.retry_ms > 0) put(out, R"(,"retry_ms":)", answer.retry_ms);
   if (!answer.channel.empty()) put(out, R"(,"channel":")", answer.channel, "\"");
   if (answer.limit > 0) put(out, R"(,"limit":)", answer.limit);

@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "base/json_scanner.h"
+#include "base/text.h"
+#include "model/removal_marks.h"
 #include "wire/client_codec.h"
 #include "wire/readable.h"
 #include "wire/unsupported_parts.h"
@@ -28,6 +30,7 @@ enum Field : std::size_t {
   op,
   data,
   retry,
+  replace,
   client,
   token,
   signal_key,
@@ -39,8 +42,8 @@ enum Field : std::size_t {
 };
 
 constexpr std::array<std::string_view, field_count> kFieldNames = {
-    "type",  "id",     "channel", "cursor", "since",   "live", "last",  "op", "data",
-    "retry", "client", "token",   "key",    "removes", "name", "color", "to"};
+    "type",  "id",      "channel", "cursor", "since", "live",    "last", "op",    "data",
+    "retry", "replace", "client",  "token",  "key",   "removes", "name", "color", "to"};
 
 static_assert(kDataDepthMax <= 64);
 
@@ -172,6 +175,7 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
     auto& [origin, ranges] = entries.emplace_back();
     origin = text_of({key, JsonKind::string}).value_or(std::string());
     if (!valid_origin(origin)) return "removes names an origin that no node has: " + std::string(key);
+    if (ends_with(origin, core::kFinished)) return "removes has a key that only nodes write: " + std::string(key);
     if (!scanner.value(slice) || !scan_ranges(slice.text, ranges)) return std::string(expected);
   }
   if (scanner.fault() != nullptr || !scanner.end()) return std::string(expected);
@@ -382,7 +386,7 @@ bool read(Reader& in, Unsubscribe& out) {
 
 bool read(Reader& in, Publish& out) {
   return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.number(op, 1, out.op) &&
-         in.flag(retry, out.retry) && in.content(out);
+         in.flag(retry, out.retry) && in.flag(replace, out.replaces) && in.content(out);
 }
 
 bool read(Reader& in, DeleteChannel& out) {
@@ -433,6 +437,7 @@ std::variant<Publish, SendError> parse_http_publish(std::string_view channel_nam
   Reader in(body);
   in.treat_empty_as_absent(removes);
   in.treat_empty_as_absent(retry);
+  in.treat_empty_as_absent(replace);
   Publish publish;
   publish.channel = channel_name;
   if (in.good() && !valid_client_channel(channel_name)) {
@@ -441,8 +446,10 @@ std::variant<Publish, SendError> parse_http_publish(std::string_view channel_nam
   in.treat_null_as_absent(client);
   in.treat_null_as_absent(op);
   const bool has_op = in.has(client) || in.has(op);
+  // Editors that merge concurrent versions themselves always send an op.
+  publish.replaces = !has_op;
   if (in.good() && (!has_op || (in.short_name(client, publish.client) && in.number(op, 1, publish.op))) &&
-      in.flag(retry, publish.retry) && in.content(publish)) {
+      in.flag(retry, publish.retry) && in.flag(replace, publish.replaces) && in.content(publish)) {
     return publish;
   }
   SendError error = in.take_error();

@@ -82,7 +82,7 @@
 //   may_drop_copies, drop_copies := batch:u64 list_hash:u64
 //   nodes_given_up := list_hash:u64 node*
 //
-//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted | backup_question |
+//   survey_question := request:u64 (0x72 changes_wanted | 0x74 connections_wanted | backup_question |
 //                      0x77 status_wanted | 0x7A kind:byte names_wanted)
 //   status_wanted   := channel | 0x00
 //   changes_wanted  := position prefix limit:number                                  limit: 1 to 1,000
@@ -90,7 +90,7 @@
 //   connections_wanted := (channel | 0x00) user
 //   position        := epoch number | 0x00
 //   prefix          := length:byte byte...                                           up to 128 bytes
-//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page | backup_page |
+//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x74 connection_page | backup_page |
 //                      0x77 status_report | 0x7A size_page)
 //   size_page       := name_page drawing_bytes:number (0x00 | 0x01 bytes:number)...      one for each drawing
 //   status_report   := length:number byte...                                         0 to 2 MiB of JSON, not parsed
@@ -100,9 +100,10 @@
 //   connection_page := (client:text user open:channel* open_count:number)* total:number
 //
 //   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))* |
-//                      0x78 given_log* resolves_loss:ts | 0x79 aged_stroke* is_from_folder:flag
+//                      0x78 given_log* resolves_loss:ts | 0x79 aged_stroke* is_from_folder:flag | 0x7B backup_notice
 //   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag |
-//                      0x78 refusal:byte receipt* unresolved_loss:ts | 0x79 state:byte homes:node*
+//                      0x78 refusal:byte receipt* unresolved_loss:ts | 0x79 state:byte homes:node* | 0x7B
+//   backup_notice   := (0x00 | 0x01 age_s:number) (0x00 | 0x01 warn_after_s:number) result:byte
 //   given_log       := running_hash:u64 (0x00 channel origin after:number | 0x01 run)
 //   receipt         := state:byte head:number (node | 0x00) lost:(first:seq last:seq)*
 //   aged_stroke     := run age_minutes:number                                        one stroke; 1 to 1,000 of one channel
@@ -184,9 +185,9 @@ bool is_outdated(std::string_view hello) {
     if (ar.byte() != kMeshVersion) return false;
     Hello head;
     pass_head(ar, head);
-    if (ar.remaining() == 0) return true;
-    ar(Bits64{head.profile.capabilities});
-    return !head.profile.has(Capability::merges);
+    std::uint64_t capabilities = 0;
+    if (ar.remaining() != 0) ar(Bits64{capabilities});
+    return (capabilities & kRequiredCapabilities) != kRequiredCapabilities;
   } catch (const Malformed&) {
     return false;
   }

@@ -27,7 +27,7 @@ std::string encode(const BackupAnswer& answer);
 std::uint8_t version_of(std::string_view bytes);
 /// The sender of a Hello of any version. Nothing when the bytes name none.
 std::optional<NodeId> sender_of(std::string_view hello);
-/// True for a Hello of this version from a release before 0.5.0, which cannot share a cluster with this one.
+/// True for a Hello of this version that lacks one of kRequiredCapabilities. Its sender cannot share a cluster with this node.
 bool is_outdated(std::string_view hello);
 
 /// Nothing when the bytes are not exactly one well-formed message of this version, of at most kLinkFrameBytesMax bytes:

@@ -11,7 +11,7 @@
 namespace inkmesh::wire {
 
 /// The tag of each alternative; 0: there is none. Never reused for anything else within one version.
-/// Earlier releases have used 0x2F, 0x60 and 0x61.
+/// Retired: 0x2F, 0x60, 0x61 and 0x73.
 template <class Message>
 constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, Heartbeat>) return 0x01;
@@ -55,7 +55,6 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, SurveyQuestion>) return 0x70;
   if (std::is_same_v<Message, SurveyAnswer>) return 0x71;
   if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
-  if (std::is_same_v<Message, NamesWanted> || std::is_same_v<Message, NamePage>) return 0x73;
   if (std::is_same_v<Message, ConnectionsWanted> || std::is_same_v<Message, ConnectionPage>) return 0x74;
   if (std::is_same_v<Message, CopiesWanted> || std::is_same_v<Message, CopyPage>) return 0x75;
   if (std::is_same_v<Message, StrokesWanted> || std::is_same_v<Message, StrokePage>) return 0x76;
@@ -63,6 +62,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, LogsGiven> || std::is_same_v<Message, Receipts>) return 0x78;
   if (std::is_same_v<Message, HistoryGiven> || std::is_same_v<Message, HistoryReceipt>) return 0x79;
   if (std::is_same_v<Message, SizesWanted> || std::is_same_v<Message, SizePage>) return 0x7A;
+  if (std::is_same_v<Message, BackupNotice> || std::is_same_v<Message, BackupNoted>) return 0x7B;
   return 0;
 }
 template <class Message>

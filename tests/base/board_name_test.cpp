@@ -104,7 +104,7 @@ TEST(BoardName, AgreesWithTheScriptOfThePageForEachCharacter) {
   const std::string script =
       "import { readFileSync, writeFileSync } from 'node:fs';"
       "import { readAddress } from '" INKMESH_SOURCE_DIR
-      "/web/common/address.js';"
+      "/web/pages/common/address.js';"
       "const names = readFileSync('" +
       (folder / "names").string() +
       "', 'utf8').trim().split('\\n');"

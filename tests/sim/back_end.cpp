@@ -76,7 +76,7 @@ void BackEnd::read(const Channel& channel, std::uint64_t entries) {
 }
 
 void BackEnd::ask_for_names(const std::shared_ptr<Listing>& listing, const Channel& after) {
-  const NamesWanted wanted{false, {}, after, random_.between(1, 3)};
+  const SizesWanted wanted{SizesWanted::Kind::names, {false, {}, after, random_.between(1, 3)}};
   any_node().survey({wanted}, [this, listing, after](const surveys::Result& result) {
     if (!result.page) return;
     const auto& page = std::get<surveys::ListPage>(*result.page);

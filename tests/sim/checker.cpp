@@ -4,6 +4,7 @@
 
 #include "model/deleted_channels.h"
 #include "model/removal_marks.h"
+#include "model/shapes.h"
 #include "places.h"
 
 namespace inkmesh::sim {
@@ -30,6 +31,22 @@ void add_to_lists(const StrokePtr& stroke, Checker::ChannelRecord& record) {
 bool is_as_sent(const Stroke& stroke, const Checker::Sent& sent) {
   return stroke.data == sent.data &&
          data_hash(stroke.data, stroke.removes.get()) == data_hash(sent.data, sent.removes.get());
+}
+
+/// A node drops a version of a finished shape, and a replacement of a stroke of whose shape nothing is left.
+bool is_late_version(const Checker::ChannelRecord& record, const Checker::Sent& sent) {
+  if (sent.data.empty() || sent.removes == nullptr) return false;
+  if (const std::string* const shape = core::replacement_mark_in(*sent.removes))
+    return core::is_finished(record.removed, *shape);
+  const auto is_gone = [&record](const std::pair<Origin, Seq>& place) {
+    const auto log = record.strokes.find(place.first);
+    if (log == record.strokes.end() || log->second.size() < place.second) return false;
+    const StrokePtr& stroke = log->second[place.second - 1];
+    return core::is_marked(record.removed, place.first, place.second, core::kExpunged) ||
+           (stroke != nullptr && !stroke->data.empty() && core::is_finished(record.removed, core::shape_of(*stroke)));
+  };
+  const auto replaced = core::strokes_in(*sent.removes, SIZE_MAX);
+  return sent.replaces && std::any_of(replaced.begin(), replaced.end(), is_gone);
 }
 
 /// A node may count a copy on a lost disk until it notices that the peer has restarted.
@@ -157,6 +174,8 @@ void Checker::acked(const SendAck& ack, const ClientName& client, Op op, const N
 
 void Checker::check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op,
                             const NodeList& list) {
+  const auto sent = record.sent.find({client, op});
+  if (sent != record.sent.end() && is_late_version(record, sent->second)) return;
   bool is_removed = false;
   bool is_durable = false;
   for (const auto& [origin, strokes] : record.strokes) {

@@ -30,6 +30,7 @@ class Checker {
   struct Sent {
     std::string data;
     std::shared_ptr<const RangeSet> removes;
+    bool replaces = false;
   };
 
   Checker(const Agenda& agenda, const Options& options) : agenda_(agenda), options_(options) {}

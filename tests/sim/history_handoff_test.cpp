@@ -271,20 +271,16 @@ TEST(HistoryHandoff, BringsBackNothingThatWasRemovedPermanentlyOrDeleted) {
   EXPECT_FALSE(scene.world.node(2).store().has_channel("drawing_1"));
 }
 
-TEST(HistoryHandoff, AChangeDoesNotWaitForANodeThatIsTooOldOrHasNoRoom) {
-  for (const bool is_old : {true, false}) {
-    Erasing scene(compacting(2, 2, 1), 1);
-    scene.erase(3);
-    SimNode& joining = scene.world.node(1);
-    if (is_old) joining.set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::history));
-    scene.begin_change(nodes(1, 2));
-    if (!is_old) joining.feed(StoreFill{false, false, true});
-    ASSERT_TRUE(scene.finishes());
-    scene.world.run_for(2_s);
-    for (const Erasing::Erased& drawing : scene.erased) {
-      EXPECT_EQ(scene.kept(1, drawing), 0U);
-      EXPECT_EQ(scene.told(1, drawing), drawing.last) << "ws1 still has it";
-    }
+TEST(HistoryHandoff, AChangeDoesNotWaitForANodeThatHasNoRoom) {
+  Erasing scene(compacting(2, 2, 1), 1);
+  scene.erase(3);
+  scene.begin_change(nodes(1, 2));
+  scene.world.node(1).feed(StoreFill{false, false, true});
+  ASSERT_TRUE(scene.finishes());
+  scene.world.run_for(2_s);
+  for (const Erasing::Erased& drawing : scene.erased) {
+    EXPECT_EQ(scene.kept(1, drawing), 0U);
+    EXPECT_EQ(scene.told(1, drawing), drawing.last) << "ws1 still has it";
   }
 }
 

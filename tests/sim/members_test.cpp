@@ -174,22 +174,19 @@ TEST(ClusterId, ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart) {
 
 TEST(Capabilities, ANodeGetsNoMessageThatItHasNotAnnounced) {
   World world(calm(3, 2, 2));
-  world.node(2).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::merges));
+  world.node(2).set_capabilities(kRequiredCapabilities);
   std::set<NodeIndex> told;
   world.network().on_frame = [&](NodeIndex, NodeIndex to, const Frame& frame) {
     for (const LinkMessage& message : frame.messages) {
-      if (capability_for(message) == Capability::merges) told.insert(to);
+      if (capability_for(message) == Capability::backup_notices) told.insert(to);
     }
   };
   world.start();
-  world.client("author", 0).publish(drawing(1));
   world.run_for(5_s);
-  world.node(0).crash(false);
-  world.lose_disk(0);
-  world.start();
-  world.run_for(10_s);
+  for (const NodeIndex peer : {1U, 2U})
+    world.node(0).feed(RelayToPeer{world.node(peer).id(), SurveyQuestion{0, BackupNotice{}}});
+  world.run_for(1_s);
   EXPECT_THAT(told, ElementsAre(1U));
-  EXPECT_THAT(ids(world), ElementsAre(testing::SizeIs(16)));
 }
 
 TEST(OtherClusters, ACopiedFileKeepsALiveAddressWhileALiveNodeIsOff) {

@@ -266,7 +266,7 @@ TEST(MergeHistory, BringsBackNothingThatHasExpiredOrWasRemovedPermanently) {
   EXPECT_EQ(scene.histories_with(1), 0U);
 }
 
-TEST(MergeHistory, NamesAHomeThatIsFullOrTooOldButDoesWithoutOneThatIsDown) {
+TEST(MergeHistory, NamesAHomeThatIsFullButDoesWithoutOneThatIsDown) {
   ErasedAndLost scene;
   SimNode& home = scene.world.node(scene.world.homes(scene.kPlan).back());
   scene.world.run_for(3_s);
@@ -276,10 +276,6 @@ TEST(MergeHistory, NamesAHomeThatIsFullOrTooOldButDoesWithoutOneThatIsDown) {
   scene.unreachable = scene.world.index_of(home.id());
   EXPECT_EQ(scene.merge_history(*scene.folder), "");
   EXPECT_EQ(scene.histories_with(1), 1U);
-  home.set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::history));
-  home.start();
-  scene.world.run_for(3_s);
-  EXPECT_THAT(scene.merge_history(*scene.folder), testing::StartsWith(home.id() + " runs an older release"));
 }
 
 TEST(Merge, BringsBackEveryStrokeOfLostDisksDespiteOutages) {
@@ -489,7 +485,7 @@ TEST(Merge, GivesNothingToOtherNodesWhileAllHomesAreDown) {
   EXPECT_EQ(scene.copies_of(folder.heads.at(0)), 2U);
 }
 
-TEST(Merge, FillsHolesAtEveryHomeOrReportsThem) {
+TEST(Merge, FillsHolesAtEveryHome) {
   // A node remembers a long hole as one range, but not 450 short ones.
   for (const auto& [hole, step] : {std::pair(1U, 1U), std::pair(900U, 1U), std::pair(900U, 2U)}) {
     SCOPED_TRACE(std::to_string(hole) + " by " + std::to_string(step));
@@ -509,38 +505,46 @@ TEST(Merge, FillsHolesAtEveryHomeOrReportsThem) {
     }
     EXPECT_THAT(scene.merge(damaged).damaged, ElementsAre("plan"));
     scene.world.run_for(60_s);
-    const bool is_reported = !scene.merge(intact).unfilled.empty();
-    EXPECT_EQ(is_reported, step == 2);
+    EXPECT_EQ(scene.merge(intact).strokes, hole / step);
     for (const NodeIndex home : scene.world.homes("plan")) {
       const Strokes stored = DiskCopy(scene.world.node(home).store()).logs.begin()->second;
-      EXPECT_EQ(std::any_of(stored.begin(), stored.end(), [](const StrokePtr& one) { return one->data.empty(); }),
-                is_reported);
+      EXPECT_TRUE(std::none_of(stored.begin(), stored.end(), [](const StrokePtr& one) { return one->data.empty(); }));
+      EXPECT_THAT(scene.world.node(home).core().status().lost_strokes, IsEmpty());
     }
   }
 }
 
-TEST(Merge, ReportsALossThatTheNodeHasForgotten) {
-  Restore scene(calm(1, 1, 1));
-  SimClient& author = scene.world.client("author", 0);
-  for (unsigned number = 0; number <= core::LostStrokes::kChannelsMax; ++number) {
-    author.publish(drawing(number));
-    author.publish(drawing(number));
-    ASSERT_TRUE(number % 50 != 0 || scene.acknowledged(author, 30_s));
+TEST(Merge, FillsHolesInMoreDrawingsThanANodeLists) {
+  constexpr std::size_t drawings = core::LostStrokes::kChannelsMax + 1;
+  for (const unsigned nodes : {1U, 2U}) {
+    SCOPED_TRACE(nodes);
+    Restore scene(calm(nodes, nodes, nodes));
+    SimClient& author = scene.world.client("author", 0);
+    for (unsigned number = 0; number < drawings; ++number) {
+      author.publish(drawing(number));
+      author.publish(drawing(number));
+      ASSERT_TRUE(number % 50 != 0 || scene.acknowledged(author, 30_s));
+    }
+    DiskCopy intact = scene.lose_disks(nodes).front();
+    DiskCopy damaged = intact;
+    for (auto& [log, strokes] : damaged.logs) {
+      strokes.erase(strokes.begin());
+      scene.world.checker().stroke_lost(log.first, log.second, 1);
+    }
+    EXPECT_EQ(scene.merge(damaged).damaged.size(), drawings) << "the history of each must be left out";
+    scene.world.node(0).crash(false);
+    scene.world.start();
+    EXPECT_EQ(scene.world.node(0).core().status().lost_unlisted, 1U);
+    EXPECT_EQ(scene.merge(intact).strokes, drawings);
+    for (NodeIndex node = 0; node < nodes; ++node) {
+      for (const auto& [log, strokes] : DiskCopy(scene.world.node(node).store()).logs)
+        EXPECT_FALSE(strokes.front()->data.empty()) << log.first;
+      const CoreStatus status = scene.world.node(node).core().status();
+      EXPECT_THAT(status.lost_strokes, IsEmpty());
+      EXPECT_EQ(status.lost_unlisted, 0U);
+    }
+    EXPECT_EQ(scene.merge(intact).strokes, 0U);
   }
-  DiskCopy intact = scene.lose_disks(1).front();
-  DiskCopy damaged = intact;
-  for (auto& [log, strokes] : damaged.logs) {
-    strokes.erase(strokes.begin());
-    scene.world.checker().stroke_lost(log.first, log.second, 1);
-  }
-  scene.merge(damaged);
-  const std::set<Channel> unfilled = scene.merge(intact).unfilled;
-  ASSERT_EQ(unfilled.size(), 1U);
-  for (const auto& [log, strokes] : DiskCopy(scene.world.node(0).store()).logs)
-    EXPECT_EQ(strokes.front()->data.empty(), unfilled.count(log.first) != 0) << log.first;
-  scene.world.node(0).crash(false);
-  scene.world.start();
-  EXPECT_EQ(scene.merge(intact).unfilled, unfilled);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "model/removal_marks.h"
 #include "scene.h"
@@ -115,6 +116,39 @@ TEST(Orphans, BothCopiesAreColdOrTheirNodesHaveRestarted) {
     scene.remove_second_copy(false);
     scene.expect_removed(false);
   }
+}
+
+TEST(Orphans, ADrawingHasMoreDuplicatesThanANodeWatches) {
+  constexpr int authors = 126;
+  constexpr int strokes_each = 16;  // that a client sends without an acknowledgement
+  Scene scene(calm(3, 3, 2));
+  std::vector<SimClient*> clients;
+  clients.reserve(authors);
+  for (int number = 0; number < authors; ++number)
+    clients.push_back(&scene.world.client("author" + std::to_string(100 + number), 0));
+  scene.world.network().isolate(0);
+  scene.world.run_for(3_s);
+  for (SimClient* const author : clients) {
+    for (int count = 0; count < strokes_each; ++count)
+      author->publish(kDrawing);
+  }
+  scene.world.run_for(500_ms);
+  for (SimClient* const author : clients)
+    author->reconnect(1);
+  for (SimClient* const author : clients)
+    ASSERT_TRUE(scene.acknowledged(*author, 30_s));
+  scene.world.network().heal_all();
+  scene.world.run_for(4_s);
+  // Nodes watch the pairs of the first names.
+  SimClient& last = *clients.back();
+  const SendAck ack = last.acks().back();
+  last.remove(kDrawing, RangeSet({{ack.origin, {{ack.seq, ack.seq}}}}));
+  ASSERT_TRUE(scene.acknowledged(last, 4_s));
+  SimClient& reader = scene.world.client("reader", 2);
+  reader.subscribe(kDrawing);
+  ASSERT_TRUE(scene.live(reader, kDrawing));
+  EXPECT_EQ(shown(reader.subscription(kDrawing).strokes), 2 * (authors * strokes_each - 1));
+  EXPECT_TRUE(scene.holds());
 }
 
 TEST(Orphans, OnlyABackupHasTheFirstCopy) {

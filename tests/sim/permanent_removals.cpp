@@ -3,6 +3,7 @@
 #include <string>
 
 #include "model/removal_marks.h"
+#include "model/shapes.h"
 
 namespace inkmesh::sim {
 namespace {
@@ -28,6 +29,20 @@ std::string kept_despite(const Stroke& removal, const SimNode& node, const Check
   return {};
 }
 
+/// The first version of a shape that the removal finishes which is in the node's log, and is not removed permanently.
+std::string unfinished_by(const Stroke& removal, const SimNode& node, const Checker::ChannelRecord& record) {
+  if (node.store().head(removal.channel, removal.origin) < removal.seq) return {};
+  for (const auto& [op, copies] : record.copies) {
+    for (const StrokePtr& copy : copies) {
+      if (!core::is_finished(*removal.removes, core::shape_of(*copy))) continue;
+      const StrokePtr stored = node.store().intact(copy->channel, copy->origin, copy->seq);
+      if (stored != nullptr && stored->gap == nullptr && !core::is_forgotten(record.removed, copy->origin, copy->seq))
+        return copy->origin + ":" + std::to_string(copy->seq);
+    }
+  }
+  return {};
+}
+
 World::Difference removal_difference(const World& world) {
   const bool compacts_soon = world.options().compact_after_ms <= kCompactsSoonMs;
   for (const auto& [channel, record] : world.checker().channels()) {
@@ -39,7 +54,9 @@ World::Difference removal_difference(const World& world) {
         continue;
       for (NodeIndex index = 0; index < world.size(); ++index) {
         const SimNode& node = world.node(index);
-        const std::string kept = node.up() ? kept_despite(*removal, node, record, compacts_soon) : std::string();
+        if (!node.up()) continue;
+        std::string kept = kept_despite(*removal, node, record, compacts_soon);
+        if (kept.empty()) kept = unfinished_by(*removal, node, record);
         if (kept.empty()) continue;
         return {channel, node.id() + " still stores " + kept + ", which " + removal->origin + ":" +
                              std::to_string(removal->seq) + " has removed permanently"};

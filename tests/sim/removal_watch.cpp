@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "model/removal_marks.h"
+#include "model/shapes.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::sim {
@@ -40,6 +41,23 @@ void for_each_listed(const Checker::ChannelRecord& record, const RangeSet& remov
 
 bool is_erased(const Checker::ChannelRecord& record, const Stroke& stroke) {
   return record.removed.has(stroke.origin, stroke.seq) || core::is_forgotten(record.removed, stroke.origin, stroke.seq);
+}
+
+/// Adds the ops of all versions of the finished shapes of which a client has expunged a version, without putting data in its place.
+void add_finished_ops(const Checker::ChannelRecord& record, std::set<std::pair<ClientName, Op>>& ops) {
+  std::set<std::string> shapes;
+  for (const StrokePtr& removal : record.removals) {
+    if (!has_op(*removal) || !removal->data.empty()) continue;
+    for_each_listed(record, *removal->removes, [&](const Stroke& stroke, const core::RemovalTarget& target) {
+      const std::string shape = core::shape_of(stroke);
+      if (target.mark == core::kExpunged && core::is_finished(record.removed, shape)) shapes.insert(shape);
+    });
+  }
+  for (const auto& [op, copies] : record.copies) {
+    for (const StrokePtr& copy : copies) {
+      if (shapes.count(core::shape_of(*copy)) != 0) ops.insert(op);
+    }
+  }
 }
 
 }  // namespace
@@ -148,6 +166,7 @@ void RemovalWatch::check_end() const {
       allowed.merge(ops);
       check_nothing_is_left(record, *removal);
     }
+    add_finished_ops(record, allowed);
     check_marks(channel, record);
     // Apart from retention, nodes remove only what a client has asked for.
     if (world_.options().keep_strokes != 0) continue;

@@ -129,7 +129,12 @@ class Work {
     named.add(stroke.origin, {random_.chance(500) ? first : stroke.seq, stroke.seq});
     // Some are removed for good.
     if (stroke.seq % 5 == 3) core::add_marked(named, core::kExpunged);
-    client->remove(channel, std::move(named), random_.chance(300) ? std::optional<std::size_t>(8) : std::nullopt);
+    if (!random_.chance(300)) return void(client->remove(channel, std::move(named)));
+    // A replacement has the key of its shape, gets it from the node, or is a shape of its own.
+    const auto kind = stroke.data.empty() ? 0 : (stroke.seq + strokes.size()) % 4;
+    if (kind == 1) return void(client->replace(channel, std::move(named)));
+    if (kind > 1) named.add(core::shape_of(stroke), {1, 1});
+    client->remove(channel, std::move(named), 8);
   }
 
   void delete_channel() {

@@ -250,6 +250,11 @@ Op SimClient::remove(const Channel& channel, RangeSet strokes, std::optional<std
                                         std::make_shared<const RangeSet>(std::move(strokes))});
 }
 
+Op SimClient::replace(const Channel& channel, RangeSet strokes) {
+  return publish(channel, Checker::Sent{make_data(name_, last_op_ + 1, 8),
+                                        std::make_shared<const RangeSet>(std::move(strokes)), true});
+}
+
 void SimClient::clear(const Channel& channel) {
   RangeSet strokes;
   for (const auto& [origin, seq] : subscriptions_[channel].seen.seqs())
@@ -293,6 +298,7 @@ void SimClient::publish_again(const Channel& channel, Op op, std::optional<std::
   const Checker::Sent& sent = wiring_.checker.channels().at(channel).sent.at({name_, op});
   publish.data = other_data ? *other_data : sent.data;
   publish.removes = sent.removes;
+  publish.replaces = sent.replaces;
   requests_[publish.id] = Request{channel, op};
   send(std::move(publish));
 }
@@ -301,16 +307,10 @@ void SimClient::send_publish(Op op, Pending& pending) {
   const bool retry = std::exchange(pending.sent, true);
   pending.sent_at = wiring_.agenda.now();
   requests_[++last_request_] = Request{pending.channel, op};
-  send(Publish{conn_,
-               last_request_,
-               pending.channel,
-               name_,
-               op,
-               pending.content.data,
-               retry,
-               std::nullopt,
-               {},
-               pending.content.removes});
+  Publish publish{conn_, last_request_, pending.channel, name_, op, pending.content.data, retry};
+  publish.removes = pending.content.removes;
+  publish.replaces = pending.content.replaces;
+  send(std::move(publish));
 }
 
 void SimClient::pump() {

@@ -46,6 +46,8 @@ class SimClient : public ServerUser {
   Op publish(const Channel& channel, std::size_t data_bytes = 8);
   /// Removes strokes. With `data_bytes`, the stroke also adds something.
   Op remove(const Channel& channel, RangeSet strokes, std::optional<std::size_t> data_bytes = std::nullopt);
+  /// Publishes a stroke that removes others, and leaves it to the node to add their `NAME~replaced`.
+  Op replace(const Channel& channel, RangeSet strokes);
   /// Removes all strokes that it has received.
   void clear(const Channel& channel);
   /// Asks until a node answers that the channel is deleted.

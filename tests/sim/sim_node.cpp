@@ -414,8 +414,10 @@ void SimNode::look_up(const surveys::Lookup& lookup) {
   surveys::LookupDone done{lookup.ticket};
   if (const auto* changes = std::get_if<ChangesWanted>(&lookup.question)) {
     done.findings = store_.changes(*changes);
-  } else if (const auto* names = std::get_if<NamesWanted>(&lookup.question)) {
-    done.findings = store_.names(*names);
+  } else if (const auto* sizes = std::get_if<SizesWanted>(&lookup.question)) {
+    if (std::optional<NamePage> names = store_.names(sizes->names)) done.findings = SizePage{std::move(*names)};
+  } else if (std::holds_alternative<BackupNotice>(lookup.question)) {
+    done.findings = BackupNoted{};
   } else if (const auto* status = std::get_if<StatusWanted>(&lookup.question)) {
     done.findings = StatusReport{id() + " " + status->channel};
   } else if (const auto* strokes = std::get_if<StrokesWanted>(&lookup.question)) {

@@ -151,7 +151,7 @@ TEST(Feed, ANodeWithAnEmptyDiskMakesNoPageComplete) {
   scene.world.run_for(10_s);
   for (const NodeIndex node : {0U, 2U}) {
     EXPECT_FALSE(ask(scene, node, {ChangesWanted{}}).complete) << node;
-    EXPECT_FALSE(ask(scene, node, {NamesWanted{}}).complete) << node;
+    EXPECT_FALSE(ask(scene, node, {SizesWanted{}}).complete) << node;
   }
 }
 
@@ -178,7 +178,8 @@ TEST(Lists, HaveEachDrawingOnceAndInOrder) {
   std::vector<Channel> listed;
   NamesWanted wanted{false, "a", {}, 3};
   do {
-    const surveys::Result result = ask(scene, static_cast<NodeIndex>(listed.size() % 6), {wanted});
+    const surveys::Result result =
+        ask(scene, static_cast<NodeIndex>(listed.size() % 6), {SizesWanted{SizesWanted::Kind::names, wanted}});
     EXPECT_TRUE(result.complete);
     const auto& page = std::get<surveys::ListPage>(result.page.value());
     EXPECT_LE(page.entries.size(), 3U);
@@ -190,8 +191,9 @@ TEST(Lists, HaveEachDrawingOnceAndInOrder) {
 }
 
 TEST(Lists, APageEndsWhereTheSlowestNodeHasStopped) {
-  const std::map<NodeId, Findings> found = {{"ws1", NamePage{{{"a"}}, "b"}}, {"ws2", NamePage{{{"d"}}, {}}}};
-  const auto page = std::get<surveys::ListPage>(surveys::join({NamesWanted{}}, {"ws1", "ws2"}, found));
+  const std::map<NodeId, Findings> found = {{"ws1", SizePage{NamePage{{{"a"}}, "b"}}},
+                                            {"ws2", SizePage{NamePage{{{"d"}}, {}}}}};
+  const auto page = std::get<surveys::ListPage>(surveys::join({SizesWanted{}}, {"ws1", "ws2"}, found));
   ASSERT_EQ(page.entries.size(), 1U) << "ws1 may have c";
   EXPECT_EQ(page.after, "b");
 }
@@ -204,9 +206,9 @@ TEST(Lists, ANodeThatReturnsNamesNoDrawingThatWasDeletedMeanwhile) {
   scene.world.client("janitor", 0).delete_channel("a0");
   scene.world.run_for(2_s);
   scene.world.node(2).start();
-  EXPECT_FALSE(ask(scene, 2, {NamesWanted{}}).page);
+  EXPECT_FALSE(ask(scene, 2, {SizesWanted{}}).page);
   scene.world.run_for(5_s);
-  EXPECT_THAT(std::get<surveys::ListPage>(ask(scene, 2, {NamesWanted{}}).page.value()).entries, IsEmpty());
+  EXPECT_THAT(std::get<surveys::ListPage>(ask(scene, 2, {SizesWanted{}}).page.value()).entries, IsEmpty());
 }
 
 TEST(Connections, AreCompleteOnlyIfAllNodesAnswer) {

@@ -251,7 +251,7 @@ TEST(UnprovenRemovals, StrokesOfAProcessThatHasEndedNeedNoProof) {
   }
 }
 
-// The store gives up a drawing's history if it has to keep too many of them.
+// The store keeps all marks, so only the drawing's size bounds them.
 TEST(UnprovenRemovals, OnlyRealStrokesAreMarkedAsPermanentlyRemoved) {
   Lesson lesson;
   lesson.draw(1);

@@ -74,7 +74,7 @@ TEST(MeshCodec, BytesAreTheGrammars) {
             "7"s);  // duplicate, same author, -1, +2
   EXPECT_EQ(encode(Hello{"ws1", "5k2m9x1q", 0x0807060504030201, "", true}),
             "\x07\x03ws1\x08"s
-            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\xFF\x07"s +
+            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\x80\x0F"s +
                 std::string(38, '\0'));
 }
 
@@ -132,19 +132,19 @@ TEST(MeshCodec, ASenderOfAnotherVersionCanBeNamed) {
     EXPECT_FALSE(sender_of(other));
 }
 
-TEST(MeshCodec, AHelloOfAReleaseBeforeThePreviousOneIsOutdated) {
+TEST(MeshCodec, AHelloWithoutARequiredCapabilityIsOutdated) {
   Hello hello{"ws1", "5k2m9x1q"};
   EXPECT_FALSE(is_outdated(encode(hello)));
   const std::string without_profile = encode(hello).substr(0, 25);
   EXPECT_TRUE(is_outdated(without_profile));
   EXPECT_FALSE(decode_hello(without_profile));
   EXPECT_FALSE(is_outdated(without_profile.substr(0, 24))) << "cut short";
-  for (const std::uint64_t capabilities : {7U, 127U}) {
+  for (const std::uint64_t capabilities : {0U, 255U, 1023U, 4095U - 512U}) {
     hello.profile.capabilities = capabilities;
     EXPECT_TRUE(is_outdated(encode(hello))) << capabilities;
   }
-  hello.profile.capabilities = 255;
-  EXPECT_FALSE(is_outdated(encode(hello))) << "release 0.5.0";
+  hello.profile.capabilities = 2047;
+  EXPECT_FALSE(is_outdated(encode(hello))) << "release 1.0.0";
 }
 
 TEST(MeshCodec, FieldsOfLaterReleasesAtTheEndOfAHelloAreIgnored) {

@@ -125,11 +125,13 @@ SurveyQuestion survey_question(Random& r) {
       history(),
       LogsGiven{some<GivenLog>(r, 3, log), r.number()},
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
-      NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
       SizesWanted{static_cast<SizesWanted::Kind>(r.between(0, 2)),
                   {r.chance(2), r.channel().substr(0, 3), "", r.between(1, kEntriesMax)}},
       ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)},
       CopiesWanted{copy_position(r)},
+      BackupNotice{r.chance(2) ? std::optional(r.number()) : std::nullopt,
+                   r.chance(2) ? std::optional(r.number()) : std::nullopt,
+                   static_cast<NightlyResult>(r.between(0, 255))},
       StrokesWanted{some<StrokesWanted::Item>(r, 3, item)},
       StatusWanted{r.chance(2) ? r.channel() : ""}};
   return {r.bits(), kinds.at(r.between(0, kinds.size() - 1))};
@@ -159,7 +161,6 @@ SurveyAnswer survey_answer(Random& r) {
                      some<NodeId>(r, 3, [&r] { return r.node(); })},
       Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt), r.number()},
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
-      NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
       SizePage{{some<DrawingEntry>(r, 4, sized_entry), r.chance(2) ? r.channel() : ""}, r.number()},
       ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},
       CopyPage{some<StoredCopy>(r, 3,
@@ -167,6 +168,7 @@ SurveyAnswer survey_answer(Random& r) {
                                   return StoredCopy{r.channel(), r.cursor(3)};
                                 }),
                copy_position(r), r.chance(2), r.chance(2), r.number()},
+      BackupNoted{},
       StatusReport{r.chance(4) ? std::string() : r.json(3)},
       StrokePage{some<Strokes>(r, 3, [&r] { return r.chance(3) ? Strokes() : random_run(r, 3).strokes; }),
                  r.chance(2)}};

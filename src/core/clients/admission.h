@@ -4,8 +4,7 @@
 //   takes clients --- it has a fault, and some peer has none ---> sends clients away
 //                 <-- well for kWellMs, or no peer is better off -
 //
-// A node with a fault tells its peers (Unfit), so that they do not send their clients to it. Peers of earlier releases
-// do not: they count as well unless their store is full or their clock is wrong.
+// A node with a fault tells its peers (Unfit), so that they do not send their clients to it.
 #pragma once
 
 #include <deque>

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "model/removal_marks.h"
+#include "model/shapes.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::core {
@@ -40,6 +41,15 @@ void note_unproven(ChannelLog& log, const RangeSet& removes) {
     const StrokePtr first = origin_log.recent(listed->second.first);
     if (first == nullptr || earliest_time(*first) <= listed->second.second) log.suspect_duplicates();
   }
+}
+
+/// A committed stroke needs a search if it is a version of a finished shape, or finishes a shape that may have further versions.
+void note_shapes(ChannelLog& log, const Stroke& stroke) {
+  DuplicateSearch& state = log.duplicate_search;
+  state.has_versions = state.has_versions || replacement_mark_of(stroke) != nullptr;
+  const bool finishes = stroke.removes != nullptr && !finished_in(*stroke.removes).empty();
+  if (finishes) log.upkeep.has_duplicates = true;
+  if ((finishes && state.has_versions) || log.withheld.is_of_finished_shape(stroke)) log.suspect_duplicates();
 }
 
 }  // namespace
@@ -95,10 +105,12 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
     const TimeUs ts = earliest_time(*appended.stroke);
     if (ts <= log.withheld.duplicates.open().until()) log.suspect_duplicates();
     if (state.is_running) state.oldest_meanwhile = std::min(state.oldest_meanwhile, ts);
+    note_shapes(log, *appended.stroke);
     if (const auto removes = credible_removes(*appended.stroke)) {
       note_unproven(log, *removes);
       if (state.is_running) state.removed_meanwhile.push_back(removes);
       if (log.withheld.duplicates.apply(*removes)) changed.emplace(&log);
+      if (log.withheld.duplicates.is_partial()) log.suspect_duplicates();
       // Both copies may have been removed long ago, so that only the history has them.
       if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged))
         log.suspect_duplicates();
@@ -124,6 +136,7 @@ void Orphans::search_if_stale(ChannelLog& log) {
   DuplicateSearch& state = log.duplicate_search;
   if (!state.is_stale || state.is_running || !log.watches_duplicates()) return;
   state.is_running = true;
+  state.has_versions = false;
   ++state.version;
   queued_.emplace_back(&log);
   start_searches();
@@ -150,7 +163,10 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
   for (const StrokePtr& entry : done.strokes) {
     search->finder.add(*entry);
     (of_log ? search->in_log : search->in_history).raise(entry->origin, entry->seq);
-    if (entry->removes != nullptr) search->removals.raise(entry->origin, entry->seq);
+    if (entry->removes == nullptr) continue;
+    search->removals.raise(entry->origin, entry->seq);
+    // A version that was committed during this read has not been checked against these marks.
+    if (search->log->withheld.add_finished(*entry->removes)) state.is_stale = true;
   }
   for (const auto& removes : std::exchange(state.removed_meanwhile, {}))
     search->finder.add_removes(*removes);
@@ -175,7 +191,10 @@ void Orphans::finish(Search& search) {
   ChannelLog& log = *search.log;
   log.duplicate_search.is_running = false;
   const Duplicates& found = log.withheld.duplicates = search.finder.finish();
-  log.upkeep.has_duplicates = search.is_damaged || !found.empty() || found.open().until() != 0;
+  log.duplicate_search.has_versions = log.duplicate_search.has_versions || search.finder.has_later_versions();
+  log.withheld.lacks_finished = false;
+  log.upkeep.has_duplicates =
+      search.is_damaged || !found.empty() || found.open().until() != 0 || !log.withheld.finished().empty();
   remove(log);
   notify(log);
   --searches_;

@@ -3,7 +3,7 @@
 //
 // The rule: a node serves a drawing with removals only while it knows the drawing's duplicates. It serves orphans as gaps, publishes
 // their removal, and calls no answer complete before that removal is committed. The removal is an ordinary stroke, so it also reaches
-// readers that already have the orphan, and nodes of any release.
+// readers that already have the orphan.
 //
 //              the store reports an op twice, or a repair, or Upkeep::has_duplicates at loading
 //   known  ----------------------------------------------------------------------------------->  stale

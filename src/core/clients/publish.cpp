@@ -7,6 +7,7 @@
 #include "base/size_text.h"
 #include "model/drawing_size.h"
 #include "model/removal_marks.h"
+#include "model/shapes.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::core {
@@ -14,6 +15,8 @@ namespace {
 
 /// The origins in one removal of this node. With their marks and the longest node ids they fit into kRemovesBytesMax.
 constexpr std::ptrdiff_t kOriginsPerRemoval = 400;
+/// The ranges of finished shapes in one stroke. With the longest names they take less than half of kRemovesBytesMax.
+constexpr std::size_t kFinishedPerRemoval = 200;
 
 /// Moves the contents out of the publish.
 Stroke take_stroke(Publish& publish) {
@@ -36,6 +39,13 @@ Stroke removal_of(const KnownOp& named, std::string user) {
   return removal;
 }
 
+/// A version of a finished shape is not stored, unless it has a permanent removal of its own.
+bool is_late_version(const ChannelLog& log, const Publish& publish) {
+  if (log.withheld.finished().empty() || publish.data.empty() || publish.removes == nullptr) return false;
+  const std::string* const shape = replacement_mark_in(*publish.removes);
+  return shape != nullptr && is_finished(log.withheld.finished(), *shape) && !removes_for_good(*publish.removes);
+}
+
 Refusal unknown_op(const Channel& channel) {
   Refusal refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
   if (has_room_prefix(channel)) {
@@ -52,11 +62,13 @@ Refusal unknown_op(const Channel& channel) {
 void Publisher::publish(ChannelLog& log, Publish&& publish) {
   const Asker asker{publish.conn, publish.id};
   const std::string caller = publish.caller;
+  const RangeSet finished = publish.finished;
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
     if (!caller.empty())
       turn_.log(Severity::info,
                 caller + " permanently removes " + (is_file(log.name) ? "the file " : "strokes of ") + log.name);
+    if (!finished.empty()) add_finished(log, finished, *stroke);
     const StrokePtr numbered = append(log, std::move(*stroke));
     acks_.add(log, numbered->origin, {numbered->seq, asker, numbered->ts});
   } else if (const auto* const known = std::get_if<KnownOp>(&decision)) {
@@ -75,6 +87,18 @@ void Publisher::publish(ChannelLog& log, Publish&& publish) {
   }
 }
 
+/// What does not fit into the removal is published before it, so that the removal's ack covers all of it.
+void Publisher::add_finished(ChannelLog& log, const RangeSet& finished, Stroke& removal) {
+  RangeSet::Entries part;
+  for (const auto& [name, ranges] : finished.entries()) {
+    for (const NumberRange& range : ranges) {
+      if (part.size() == kFinishedPerRemoval) publish_removal(log, RangeSet(std::exchange(part, {})));
+      part.emplace_back(name, RangeSet::Ranges{range});
+    }
+  }
+  removal.removes = with_added(removal.data, *removal.removes, RangeSet(std::move(part)));
+}
+
 Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) const {
   if (log.deleted()) return Refusal{ErrorCode::deleted, "the channel was deleted"};
   // A publish of a known op is answered even while new ones are refused.
@@ -85,6 +109,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
     return Refusal{ErrorCode::op_reused,
                    "op " + std::to_string(publish.op) + " of this client was used for other data"};
   }
+  if (is_late_version(log, publish)) return KnownOp::of_gap();
   // A publish that only removes makes room.
   const bool no_room = publish.data.empty() ? fill_.refuse_removals : fill_.refuse_publishes;
   if (auto refused = refusal(no_room || out_of_space())) return std::move(*refused);

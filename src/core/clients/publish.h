@@ -117,6 +117,8 @@ class Publisher : Basics {
   Decision decide(const ChannelLog& log, Publish&& publish) const;
   /// The stroke, or its refusal for the drawing's size limit. `publish`: from which the stroke was moved.
   Decision within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const;
+  /// Adds the marks of the shapes that a permanent removal finishes.
+  void add_finished(ChannelLog& log, const RangeSet& finished, Stroke& removal);
   std::optional<KnownOp> find_op(const Publish& publish) const;
   std::optional<Refusal> check_removes(const ChannelLog& log, const RangeSet& removes) const;
 

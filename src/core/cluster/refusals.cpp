@@ -52,8 +52,7 @@ std::string Refusals::explain(const RefusedProcess& process, const Hello& hello)
              ", because its store belongs to another cluster (" + Identity::text_of(hello.profile.cluster.value) +
              ", not " + Identity::text_of(identity_.id().value) +
              "). Correct the addresses in the cluster files, or give the node its own store. If the strokes and "
-             "deletions of "
-             "that store belong into this cluster, start its node once with --forget-cluster.";
+             "deletions of that store belong into this cluster, stop its node and run `inkmesh restore FOLDER URL`.";
     case Reason::wrong_address:
       return self_ + " refuses a process that connects as " + node + at +
              ", because it does not answer at the mesh address of " + node +

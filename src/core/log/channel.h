@@ -121,6 +121,8 @@ struct DuplicateSearch {
   bool is_stale = false;    ///< the store may have duplicates that no search has read
   bool is_running = false;  ///< or queued. Readers wait
   bool has_history = false;  ///< searches also read the history, because strokes were expunged
+  bool has_versions =
+      true;  ///< false: the last search has found no stroke with a `NAME~replaced`, and none has come since
   std::uint32_t version =
       0;  ///< rises with each search and each change of the orphans. Reads that span it are repeated
   MonotonicMs remove_again_ms = 0;  ///< when the removal of the remaining orphans may be repeated

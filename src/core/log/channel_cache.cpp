@@ -209,6 +209,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
   }
   log.withheld.lacks_stored = log.last_removal_ts_ != 0 && !is_document(log.name);
+  log.withheld.lacks_finished = log.duplicate_search.has_versions = log.withheld.lacks_stored;
   if (!log.drawing_->is_loaded) *log.drawing_ = {true, stored.drawing_bytes, stored.drawing_bytes};
   // It has some only if it is loaded again after give_away().
   if (log.bytes_ > stored.bytes) log.free_bytes(log.bytes_ - stored.bytes);

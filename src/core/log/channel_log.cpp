@@ -295,6 +295,7 @@ ChannelLogs::Batch ChannelLogs::committed(Ticket ticket) {
     if (appended.log->deleted()) continue;
     require(first_seq(*appended.stroke) == origin_log.committed_ + 1, "strokes are committed in order, without a hole");
     set_head(*appended.log, origin_log, seq, appended.running_hash);
+    if (appended.stroke->removes != nullptr) appended.log->withheld.add_finished(*appended.stroke->removes);
     if (origin_log.visible_ < seq) {
       origin_log.visible_ = seq;
       appended.became_visible = true;

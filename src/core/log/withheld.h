@@ -3,6 +3,8 @@
 // strokes that come from memory or arrive after their removal.
 #pragma once
 
+#include <cstddef>
+
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
 #include "model/duplicates.h"
@@ -17,6 +19,7 @@ class Withheld {
   bool lacks_stored = false;    ///< the channel was loaded with removals, and add_stored() has not been called
   bool is_searching = false;    ///< with `has_no_history`: the log is being read for its removals. Clients wait
   bool has_expunged = false;    ///< a person has removed strokes permanently. Unknown while `lacks_stored`
+  bool lacks_finished = false;  ///< the channel was loaded with removals, and finished() may lack some of their marks
   Duplicates duplicates;        ///< owner: Orphans. Clients do not get its orphans either
 
   /// A removal of `log`, the owner of this set, is visible.
@@ -26,6 +29,17 @@ class Withheld {
   /// Keeps only strokes that are in memory or have not arrived. For the time after a compaction, when the store has no others.
   void trim(const ChannelLog& log);
 
+  /// True if the set should be trimmed after the next compaction, even if further removals follow.
+  bool is_large() const;
+
+  /// Notes the shapes that committed `removes` finish. Returns true if one is new.
+  bool add_finished(const RangeSet& removes);
+  /// The marks of the finished shapes (model/shapes.h).
+  const RangeSet& finished() const {
+    return finished_;
+  }
+  bool is_of_finished_shape(const Stroke& stroke) const;
+
   bool empty() const {
     return by_epoch_.empty();
   }
@@ -34,7 +48,11 @@ class Withheld {
   StrokePtr for_client(const StrokePtr& stroke) const;
 
  private:
-  RangeSet by_epoch_;  ///< numbers, by the epoch of their origin
+  void shrink(const ChannelLog& log, bool keeps_stored);
+
+  RangeSet finished_;
+  RangeSet by_epoch_;             ///< numbers, by the epoch of their origin
+  std::size_t shrunk_bytes_ = 0;  ///< its memory after the last shrink()
 };
 
 }  // namespace inkmesh::core

@@ -79,8 +79,6 @@ void HistoryHandoff::on_read(Transfer& transfer, const ReadDone& done) {
   transfer.has_more_ = done.more;
   Question page = page_of(transfer, done);
   if (std::get<HistoryGiven>(page).strokes.empty()) return end_page(transfer);
-  if (!membership_.understands(transfer.peer_, Capability::history))
-    return give_up(transfer, "it runs an older release");
   transfer.again_ms_ = turn_.ms() + kReceiptMs;
   const std::size_t bytes = bytes_max_of(page);
   links_.send(transfer.peer_, SurveyQuestion{transfer.request_, std::move(page)}, bytes);

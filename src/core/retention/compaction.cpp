@@ -474,6 +474,13 @@ void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
   count_freed(log, event);
   if (event.removed != 0 && history_days(log.name) != 0) plan_arrived(log, witnessed_.minutes());
   if (!event.done) plan(log, turn_.scaled(kCompactAgainMs));
+  if (event.done && log.withheld.has_no_history && log.withheld.is_large() && !log.withheld.is_searching) {
+    log.withheld.trim(log);
+    // Removals that came during the compaction may name strokes that are still stored.
+    log.withheld.is_searching = log.compact_ms != 0;
+    if (log.withheld.is_searching) unsearched_.emplace_back(&log);
+    search_next();
+  }
   plan_expiry(log, event.oldest_ts);
   require(
       event.expired.empty() || (!keep_.empty() && drawing_of(log.name) == log.name && log.name != kDeletionsChannel),

@@ -72,16 +72,20 @@ DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   const Sender sender = sender_of(event);
   if (!sender.conn) return {};
   ChannelLog* const log = sender.channel == nullptr ? nullptr : &logs_.wake(*sender.channel, Urgency::urgent);
-  const auto* const arrived = std::get_if<Publish>(&event);
+  auto* const arrived = std::get_if<Publish>(&event);
   if (arrived != nullptr) fetch_own(*log);
   // A channel without committed strokes has no ops in the store.
   const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
   const bool is_next = !awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event);
-  if (is_next && (arrived == nullptr || !removals_.is_needed(*log, *arrived))) return {false, log};
+  ShapeChecks::Wait shapes{turn_.ms()};
+  if (is_next &&
+      (arrived == nullptr || (!removals_.is_needed(*log, *arrived) && shapes_.passes(*log, *arrived, shapes))))
+    return {false, log};
 
   const std::uint64_t bytes = delayed_bytes(event);
   client_bytes_ += bytes;
-  OfClient& delayed = clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op, bytes});
+  OfClient& delayed =
+      clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op, bytes, std::move(shapes)});
   if (log != nullptr) delayed.log = log;
   auto* const publish = std::get_if<Publish>(&delayed.event);
   if (publish == nullptr) return {true};
@@ -111,8 +115,13 @@ bool DelayedEvents::is_ready(const ChannelLog* log, const Event& event) const {
 void DelayedEvents::resume() {
   // Otherwise one client's removals would keep the node from reading the requests of all others.
   removals_.expire(behind());
+  shapes_.expire();
   for (auto client = clients_.begin(); client != clients_.end();)
     client = resume(client);
+}
+
+void DelayedEvents::flush() {
+  if (shapes_.take_awaits_round()) resume();
 }
 
 /// Returns the next client.
@@ -122,7 +131,7 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client)
     ChannelLog* const log = next.log ? static_cast<ChannelLog*>(*next.log) : nullptr;
     if (!is_ready(log, next.event) || next.awaits_op) return std::next(client);
     if (auto* const publish = std::get_if<Publish>(&next.event)) {
-      if (!removals_.passes(*log, *publish)) return std::next(client);
+      if (!removals_.passes(*log, *publish) || !shapes_.passes(*log, *publish, next.shapes)) return std::next(client);
       removals_.forget(*publish);
       // Equal keys are in the order of their arrival, which is mostly that of their end.
       const auto [first, end] = publishes_.equal_range(OpOfPublish(publish->channel, publish->client, publish->op));

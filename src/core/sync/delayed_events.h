@@ -1,5 +1,5 @@
 // Events that wait for the store, so that the loop never does: their channel is not known yet, or the op of a publish is not.
-// A removal may also wait for peers (removal_checks.h).
+// A removal may also wait for peers (removal_checks.h), and for the shapes of its strokes (shape_checks.h).
 //
 // The events of a client keep their order: all wait behind the first one that has to. The messages of a peer keep their order within
 // each channel.
@@ -19,6 +19,7 @@
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "core/sync/removal_checks.h"
+#include "core/sync/shape_checks.h"
 #include "inkmesh/event.h"
 
 namespace inkmesh::core {
@@ -27,7 +28,11 @@ class DelayedEvents : Basics {
  public:
   /// `peer_bytes_max`: of messages of peers. Further ones are dropped: peers offer, ask and pull again.
   DelayedEvents(const Basics& basics, CatchUp& catch_up, std::uint64_t peer_bytes_max)
-      : Basics(basics), catch_up_(catch_up), removals_(basics, catch_up), peer_bytes_max_(peer_bytes_max) {}
+      : Basics(basics),
+        catch_up_(catch_up),
+        removals_(basics, catch_up),
+        shapes_(basics, catch_up, [this] { resume(); }),
+        peer_bytes_max_(peer_bytes_max) {}
 
   // ---- clients ------------------------------------------------------------------------------------------------------
 
@@ -40,6 +45,8 @@ class DelayedEvents : Basics {
 
   /// Passes on the events that need not wait any more. After channels have become known, and with each tick.
   void resume();
+  /// The same at the end of each turn, for publishes that wait for a round of catch-up.
+  void flush();
   /// A publish that waits may have the op of one of these.
   void on_committed(const ChannelLogs::Batch& strokes);
   /// A removal may wait for this answer.
@@ -65,6 +72,7 @@ class DelayedEvents : Basics {
     std::optional<ChannelRef> log;
     bool awaits_op = false;
     std::uint64_t bytes = 0;
+    ShapeChecks::Wait shapes;
   };
   using Clients = std::map<ConnId, std::deque<OfClient>>;
   /// Refers to the names in a publish that waits.
@@ -83,6 +91,7 @@ class DelayedEvents : Basics {
 
   CatchUp& catch_up_;
   RemovalChecks removals_;
+  ShapeChecks shapes_;
   const std::uint64_t peer_bytes_max_;
   Clients clients_;
   std::uint64_t client_bytes_ = 0;

@@ -9,7 +9,7 @@
 // both learn from it that they have run before. Each tells the other, and records the loss. Had ws1 resynced in between, nobody would.
 //
 // There is one record for the cluster: the later one wins, and a resolved one stays resolved. A record also names the nodes of earlier losses
-// that nobody has resolved. It has a meta entry of its own, because earlier releases cannot read a NodeState with more fields.
+// that nobody has resolved. It has a meta entry of its own.
 #pragma once
 
 #include <map>

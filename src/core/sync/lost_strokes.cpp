@@ -57,7 +57,7 @@ bool clears(const ChannelLog& log, const Stroke& removal) {
 }  // namespace
 
 /// An entry is `since_us strokes channel @last_us`, and for each origin its name and the numbers or ranges, all separated by spaces.
-/// Release 0.5.0 skips `@last_us`, and writes none.
+/// Entries from before 1.0.0 have no `@last_us`.
 LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
   for (const auto& [name, note] : notes) {
     if (name == kForgottenEntry) std::istringstream(note) >> has_forgotten_ >> evicted_last_us_ >> evicted_strokes_;
@@ -103,10 +103,14 @@ void LostStrokes::evict_oldest() {
   });
   evicted_strokes_ = unlisted() + (is_old(oldest->second.last_us) ? 0 : oldest->second.strokes);
   evicted_last_us_ = std::max(evicted_last_us_, oldest->second.last_us);
+  store_evicted();
+  entries_.erase(oldest);
+}
+
+void LostStrokes::store_evicted() {
   has_forgotten_ = true;
   turn_.emit(
       MetaEntry{kForgottenEntry, "1 " + std::to_string(evicted_last_us_) + ' ' + std::to_string(evicted_strokes_)});
-  entries_.erase(oldest);
 }
 
 std::uint64_t LostStrokes::unlisted() const {
@@ -130,7 +134,13 @@ bool LostStrokes::has(const Channel& channel, const Origin& origin, Seq seq) con
 
 void LostStrokes::remove(const Channel& channel, const Origin& origin, Seq seq) {
   const auto found = entries_.find(channel);
-  if (found == entries_.end() || !found->second.seqs.has(origin, seq)) return;
+  const bool is_in_entry = found != entries_.end() && (found->second.seqs.has(origin, seq) ||
+                                                       found->second.strokes > numbers_in(found->second.seqs));
+  if (!is_in_entry) {
+    if (evicted_strokes_ == 0) return;
+    --evicted_strokes_;
+    return store_evicted();
+  }
   found->second.seqs = found->second.seqs.without(RangeSet({{origin, {{seq, seq}}}}));
   if (--found->second.strokes == 0) return erase(found);
   store(channel, found->second);

@@ -29,9 +29,9 @@ class LostStrokes {
   bool has(const Channel& channel, const Origin& origin, Seq seq) const;
   /// The numbers of an origin that are remembered.
   RangeSet::Ranges of(const Channel& channel, const Origin& origin) const;
-  /// The channel may have lost strokes whose numbers are not remembered. Those cannot come back.
+  /// The channel may have lost strokes whose numbers are not remembered. Only the store's gaps tell which.
   bool has_unlisted(const Channel& channel) const;
-  /// The stroke is back.
+  /// A lost stroke is back, whether its number is remembered or not.
   void remove(const Channel& channel, const Origin& origin, Seq seq);
   /// `removal`: a committed stroke of the channel that removes others.
   void remove(const ChannelLog& log, const Stroke& removal);
@@ -65,6 +65,7 @@ class LostStrokes {
   bool is_old(TimeUs loss_us) const;
   void store(const Channel& channel, Entry& entry);
   void note_forgotten();
+  void store_evicted();
   void erase(Entries::iterator entry);
 
   Turn& turn_;

@@ -1,7 +1,6 @@
 #include "core/sync/merges.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "core/cluster/timing.h"
@@ -45,7 +44,7 @@ void Merges::advance() {
   }
 }
 
-/// False: the item must wait for its channel, or for the strokes of clients that the store has yet to write.
+/// False: the item must wait for its channel, or for earlier strokes that the store has yet to write.
 bool Merges::begin(Item& item) {
   if (!item.log) return true;
   ChannelLog& log = **item.log;
@@ -57,7 +56,7 @@ bool Merges::begin(Item& item) {
   OriginLog& origin_log = log.of(given.origin);
   if (!item.is_home) return true;
   if (given.last() <= origin_log.committed()) {
-    take_back_lost(given);
+    if (!repairs_.take_back(given)) return false;
     if (!acks_.has_quorum(origin_log, given.last())) replication_.offer_now(log, origin_log);
     return true;
   }
@@ -79,20 +78,13 @@ bool Merges::is_forked(const GivenLog& given, const ChannelLog& log) const {
          ours->running_hash() != given.running_hash;
 }
 
-void Merges::take_back_lost(const GivenLog& given) {
-  StrokeRun run;
-  std::copy_if(given.strokes.begin(), given.strokes.end(), std::back_inserter(run.strokes),
-               [](const StrokePtr& stroke) { return !is_lost(*stroke); });
-  if (!run.strokes.empty()) repairs_.on_run(cluster_.self(), run);
-}
-
 /// Strokes are answered with their commit, so that the sender never has more than a page waiting for the store.
 bool Merges::has_ended(const Item& item) const {
   if (!item.is_home || (*item.log)->deleted() || item.is_forked) return true;
   const OriginLog& origin_log = *(*item.log)->find(item.given.origin);
   const Seq last = item.given.last();
   if (origin_log.committed() < last) return origin_log.appended() < last;
-  return !item.given.strokes.empty() || acks_.has_quorum(origin_log, last);
+  return item.given.strokes.empty() ? acks_.has_quorum(origin_log, last) : !repairs_.is_taking_back(item.given);
 }
 
 void Merges::finish(const Merge& merge) {

@@ -57,7 +57,6 @@ class Merges : Basics {
   void place(Item& item);
   bool begin(Item& item);
   bool is_forked(const GivenLog& given, const ChannelLog& log) const;
-  void take_back_lost(const GivenLog& given);
   bool has_ended(const Item& item) const;
   void finish(const Merge& merge);
   void answer(Ticket ticket, Receipts receipts);

@@ -57,7 +57,7 @@ RemovalChecks::Doubts RemovalChecks::doubts_of(const ChannelLog& log, const Rang
 
 /// An ended process adds no strokes, so any numbers may be listed. After a restore, clients know strokes that no node will ever have.
 bool RemovalChecks::has_ended(const Doubt& doubt, const std::vector<NodeIx>& answered) const {
-  // A drawing with too many marks loses its history permanently, so marks must always list real strokes.
+  // The store keeps all marks of a drawing without a cap, so they must always list real strokes.
   if (!doubt.node || !doubt.target.mark.empty() || peer_with(doubt.target.epoch)) return false;
   // Only a new answer shows which process a peer is: it may have restarted a moment ago, with the epoch in question.
   return *doubt.node == cluster_.self() || contains(answered, *doubt.node);

@@ -6,7 +6,7 @@
 // so that erasing also works while the only node with a stroke is cut off.
 //
 // The question is a HeadsWanted. Its answer has no request number, and a peer without strokes gives none. So a Fetch of a number that no
-// stroke can have follows, and its LacksStroke marks the end of that peer's answer. Nodes of 0.5.0 answer both.
+// stroke can have follows, and its LacksStroke marks the end of that peer's answer.
 #pragma once
 
 #include <cstdint>

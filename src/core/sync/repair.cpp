@@ -19,6 +19,8 @@ constexpr std::size_t kLostAskedPerTick = 8;
 constexpr std::size_t kPeersAtOnce = 8;
 /// For the answers of peers of all records.
 constexpr std::size_t kAnswersMax = 2'000'000;
+/// Runs of a folder's strokes that wait for the store.
+constexpr std::size_t kTakenBackMax = 64;
 
 std::string place_text(const Channel& channel, const Origin& origin, Seq seq) {
   return "stroke " + std::to_string(seq) + " of " + origin + " in channel " + channel;
@@ -55,7 +57,7 @@ void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record
   wanted.settled_ms = turn_.ms() + (is_settled ? 0 : kSettleMs);
   const StrokePtr recent = log->recent(record.seq);
   if (recent != nullptr && !is_lost(*recent)) {
-    write({recent}, false);
+    write({recent}, Written::copies);
   } else if (asked_in_tick_ < kAskedPerTick) {
     look(added);
   }
@@ -191,8 +193,12 @@ void Repairs::on_session(NodeIx peer) {
 // ---- a copy ---------------------------------------------------------------------------------------------------------
 
 void Repairs::on_run(NodeIx peer, const StrokeRun& run) {
+  if (const Strokes strokes = wanted_of(peer, run.strokes); !strokes.empty()) write(strokes, Written::copies);
+}
+
+Strokes Repairs::wanted_of(NodeIx peer, const Strokes& run) {
   Strokes strokes;
-  for (const StrokePtr& stroke : run.strokes) {
+  for (const StrokePtr& stroke : run) {
     const Seq first = first_seq(*stroke);
     // Of a gap all numbers may be wanted, or one: what is before that is intact.
     const auto it = find(stroke->channel, stroke->origin, first, stroke->seq);
@@ -205,29 +211,72 @@ void Repairs::on_run(NodeIx peer, const StrokeRun& run) {
       strokes.push_back(first < seq ? rest_of_gap(*stroke, seq - 1) : stroke);
     }
   }
-  if (!strokes.empty()) write(strokes, false);
+  return strokes;
 }
 
-void Repairs::write(const Strokes& strokes, bool lost) {
+bool Repairs::take_back(const GivenLog& given) {
+  if (given.strokes.empty()) return true;
+  const Record place{given.channel, given.origin, given.after + 1};
+  if (taking_back_.size() >= kTakenBackMax || !taking_back_.insert(place).second) return false;
+  Strokes intact;
+  std::copy_if(given.strokes.begin(), given.strokes.end(), std::back_inserter(intact),
+               [](const StrokePtr& stroke) { return !is_lost(*stroke); });
+  if (!lost_.has_unlisted(given.channel)) {
+    write_back(place, intact, {});
+    return true;
+  }
+  Read read{0, given.channel, {}, kPullBytesMax, given.strokes.size(), given.origin};
+  read.after.set(given.origin, given.after);
+  store_.send(std::move(read), [this, place, intact, log = ChannelRef(&logs_.at(given.channel))](const ReadDone& done) {
+    write_back(place, log->deleted() ? Strokes() : intact, done.strokes);
+  });
+  return true;
+}
+
+/// `stored`: entries of the store under the numbers of `given`.
+void Repairs::write_back(const Record& place, const Strokes& given, const Strokes& stored) {
+  std::set<Seq> gaps;
+  for (const StrokePtr& entry : stored) {
+    if (is_lost(*entry)) gaps.insert(entry->seq);
+  }
+  Strokes returning;
+  Strokes others;
+  for (const StrokePtr& stroke : given)
+    (stroke->gap == nullptr && gaps.count(stroke->seq) != 0 ? returning : others).push_back(stroke);
+  const Strokes copies = wanted_of(cluster_.self(), others);
+  const auto end = [this, place] { taking_back_.erase(place); };
+  if (returning.empty()) return copies.empty() ? end() : write(copies, Written::copies, end);
+  if (!copies.empty()) write(copies, Written::copies);
+  write(returning, Written::returning_lost, end);
+}
+
+bool Repairs::is_taking_back(const GivenLog& given) const {
+  return taking_back_.count({given.channel, given.origin, given.after + 1}) != 0;
+}
+
+/// `then`: is called when the store answers, whether it has taken the strokes or not.
+void Repairs::write(const Strokes& strokes, Written kind, std::function<void()> then) {
   Repair repair;
   repair.strokes = strokes;
   const ChannelRef log = &logs_.at(strokes.front()->channel);
-  const Ticket ticket = store_.send(std::move(repair), [this, log, strokes, lost](const RepairDone& done) {
-    if (!done.is_stored) return on_write_failed(done.ticket, strokes);
-    on_written(*log, strokes, lost);
-    log->suspect_duplicates();
-    if (log->name != kDeletionsChannel) return;
-    // The index lacks a deletion whose record was damaged when the index was made.
-    for (const StrokePtr& deletion : strokes)
-      router_.on_deletion(*deletion, true);
-  });
+  const Ticket ticket =
+      store_.send(std::move(repair), [this, log, strokes, kind, then = std::move(then)](const RepairDone& done) {
+        if (then) then();
+        if (!done.is_stored) return on_write_failed(done.ticket, strokes);
+        on_written(*log, strokes, kind);
+        log->suspect_duplicates();
+        if (log->name != kDeletionsChannel) return;
+        // The index lacks a deletion whose record was damaged when the index was made.
+        for (const StrokePtr& deletion : strokes)
+          router_.on_deletion(*deletion, true);
+      });
   for (const StrokePtr& stroke : strokes) {
     const auto it = find(stroke->channel, stroke->origin, first_seq(*stroke), stroke->seq);
     if (it != wanted_.end()) it->second.busy = ticket;
   }
 }
 
-void Repairs::on_written(const ChannelLog& log, const Strokes& strokes, bool lost) {
+void Repairs::on_written(const ChannelLog& log, const Strokes& strokes, Written kind) {
   std::size_t repaired = 0;
   for (const StrokePtr& stroke : strokes) {
     if (log.deleted()) continue;
@@ -238,7 +287,7 @@ void Repairs::on_written(const ChannelLog& log, const Strokes& strokes, bool los
       head = it->second.head;
       wanted_.erase(it);
     }
-    if (lost) {
+    if (kind == Written::lost_gap) {
       last_lost_ = {stroke->channel, stroke->origin, head};
       // Of a damaged gap, one number after the other is lost.
       read({stroke->channel, stroke->origin, stroke->seq + 1}, 0);
@@ -248,7 +297,7 @@ void Repairs::on_written(const ChannelLog& log, const Strokes& strokes, bool los
           place_text(stroke->channel, stroke->origin, stroke->seq) +
               " is lost: it is damaged on this node's disk, and no node has a copy. The rest of the "
               "drawing is served. Before you restore a backup, read 'Damaged disks' in docs/operating/monitoring.md");
-    } else if (lost_.has(stroke->channel, stroke->origin, stroke->seq)) {
+    } else if (kind == Written::returning_lost || lost_.has(stroke->channel, stroke->origin, stroke->seq)) {
       lost_.remove(stroke->channel, stroke->origin, stroke->seq);
       turn_.log_repeated(Severity::info, "stroke is back",
                          place_text(stroke->channel, stroke->origin, stroke->seq) +
@@ -302,7 +351,7 @@ void Repairs::on_read(const Record& record, const ReadDone& done) {
     // The record before it is damaged as well. That one comes first.
     wanted_.erase(found);
   } else if (nobody_has(record, found->second)) {
-    write({lost_gap(channel, origin, seq, seq == 1 ? 0 : done.strokes.back()->ts)}, true);
+    write({lost_gap(channel, origin, seq, seq == 1 ? 0 : done.strokes.back()->ts)}, Written::lost_gap);
   } else {
     found->second.next_ms = turn_.ms() + kRepairAgainMs;
   }

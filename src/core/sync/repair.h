@@ -8,15 +8,17 @@
 //                  +--> every listed node has none --> read once more: still damaged --> lost: a gap takes its place
 //
 // Silence proves nothing: a peer may be busy or down, and is waited for. A peer has no copy for certain if
-//   - it says so (LacksStroke). Those of earlier releases do not; but
+//   - it says so (LacksStroke), or
 //   - its head is before the stroke (PullDone), or
 //   - it asks for the same record itself (Fetch), or
 //   - it answers with the gap of a lost stroke.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -26,6 +28,7 @@
 #include "core/replication/peer_copies.h"
 #include "core/sync/lost_strokes.h"
 #include "inkmesh/event.h"
+#include "inkmesh/merge.h"
 #include "inkmesh/status_values.h"
 
 namespace inkmesh::core {
@@ -39,6 +42,11 @@ class Repairs : Basics {
 
   /// The peer's answer to a Fetch.
   void on_run(NodeIx peer, const StrokeRun& run);
+  /// Strokes of a folder, of numbers that this node has committed. Those that it has lost replace their gaps, even if LostStrokes does
+  /// not list them. Returns false if the caller must try again later.
+  bool take_back(const GivenLog& given);
+  /// True until the store has answered for take_back().
+  bool is_taking_back(const GivenLog& given) const;
   /// The peer's heads in the channel.
   void on_heads(NodeIx peer, const Channel& channel, const Cursor& heads);
   void on_lacks(NodeIx peer, const LacksStroke& lacks);
@@ -92,6 +100,11 @@ class Repairs : Basics {
     Ticket busy = 0;  ///< it is being read once more, or written
   };
   using Records = std::map<Record, Wanted>;
+  enum class Written : std::uint8_t {
+    copies,          ///< of damaged records, or of lost strokes that are listed
+    lost_gap,        ///< in place of a damaged record
+    returning_lost,  ///< in place of gaps of lost strokes that the store has just read
+  };
   /// A peer is asked for all lost strokes, some with each tick.
   struct AskingForLost {
     MonotonicMs next_ms = 0;
@@ -107,9 +120,11 @@ class Repairs : Basics {
   bool nobody_has(const Record& record, const Wanted& wanted) const;
   Ticket read(const Record& record, Seq before);
   void on_read(const Record& record, const ReadDone& done);
-  /// `lost`: `strokes` is the gap of a lost stroke.
-  void write(const Strokes& strokes, bool lost);
-  void on_written(const ChannelLog& log, const Strokes& strokes, bool lost);
+  /// The strokes of a run that replace a damaged record, or a lost stroke that is listed.
+  Strokes wanted_of(NodeIx peer, const Strokes& run);
+  void write_back(const Record& place, const Strokes& given, const Strokes& stored);
+  void write(const Strokes& strokes, Written kind, std::function<void()> then = {});
+  void on_written(const ChannelLog& log, const Strokes& strokes, Written kind);
   void on_write_failed(Ticket ticket, const Strokes& strokes);
   void ask_for_lost();
 
@@ -117,6 +132,7 @@ class Repairs : Basics {
   LostStrokes& lost_;
   const std::size_t wanted_max_;
   Records wanted_;
+  std::set<Record> taking_back_;  ///< the first number of each take_back() that waits for the store
   std::size_t asked_in_tick_ = 0;
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
   ByPeer<AskingForLost> asking_for_lost_;  ///< by peer

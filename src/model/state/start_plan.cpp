@@ -16,13 +16,6 @@ bool is_unused(const NodeState& state) {
   return state.has_met_nobody() && state.complete_for == 0 && state.cluster.value == 0 && !state.was_reloaded;
 }
 
-/// The store resyncs, because it may have been complete for an equal node list in the other cluster.
-void forget_cluster(NodeState& state, ResyncReason reason) {
-  state.cluster = {};
-  state.list.reset();
-  state.require_resync(reason);
-}
-
 /// A restart with another file is normally a reload, because removed nodes may have the only copies of strokes.
 bool keeps_list(const NodeState& state, const NodeList& file, bool has_moved) {
   if (!state.list || is_unused(state)) return false;
@@ -47,14 +40,14 @@ std::optional<NodeList> first_list(const NodeState& state, const NodeList& file)
 StartPlan plan_start(NodeState state, const StartFacts& facts) {
   using Refusal = StartPlan::Refusal;
   if (!lists(facts.file, facts.self)) {
-    const bool is_leaving = state.list && lists(*state.list, facts.self) && !facts.forget_cluster;
+    const bool is_leaving = state.list && lists(*state.list, facts.self);
     return {is_leaving ? Refusal::none : Refusal::not_listed, std::move(state)};
   }
   const bool was_tried_alone = facts.is_empty && state.has_met_nobody() && state.cluster.value != 0;
-  if (facts.forget_cluster) {
-    forget_cluster(state, ResyncReason::copied);
-  } else if (was_tried_alone && facts.file.nodes.size() > 1) {
-    forget_cluster(state, ResyncReason::new_or_lost);
+  if (was_tried_alone && facts.file.nodes.size() > 1) {
+    state.cluster = {};
+    state.list.reset();
+    state.require_resync(ResyncReason::new_or_lost);
   }
   const bool has_moved = std::exchange(state.address, facts.address) != facts.address;
   if (has_moved && state.is_copy() && state.cluster.value != 0) state.cluster.is_of_copy = true;

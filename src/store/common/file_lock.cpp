@@ -16,22 +16,6 @@
 namespace inkmesh::store {
 namespace {
 
-/// The kernel refuses a read lease while the file is open for writing, and a write lease while it is open at all.
-bool refuses_lease(const Descriptor& file, int kind) {
-  // An open() during the lease sends a signal. The default, SIGIO, would end this process.
-  if (fcntl(file.get(), F_SETSIG, SIGURG) != 0) return false;
-  if (fcntl(file.get(), F_SETLEASE, kind) != 0) return errno == EAGAIN;
-  fcntl(file.get(), F_SETLEASE, F_UNLCK);
-  return false;
-}
-
-/// True for a symbolic link, and for a file that is mounted by itself.
-bool leads_elsewhere(const std::string& path) {
-  struct statx name {};
-  return statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &name) == 0 &&
-         (S_ISLNK(name.stx_mode) || (name.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
-}
-
 bool try_lock(const Descriptor& file, const std::string& path, int kind) {
   if (flock(file.get(), kind | LOCK_NB) == 0) return true;
   if (errno != EWOULDBLOCK) throw_file_error(path, "cannot be locked", errno);
@@ -83,8 +67,7 @@ Descriptor lock_file(const std::string& path) {
     const bool has_other_name = info.st_nlink > 1;
     // Those who read it under the other name do not hinder a copy.
     const bool is_locked = try_lock(file, path, LOCK_EX) || (has_other_name && try_lock(file, path, LOCK_SH));
-    // Releases up to 0.4.0 lock only the inkmesh.lock of their own folder.
-    if (!is_locked || ((has_other_name || leads_elsewhere(path)) && refuses_lease(file, F_RDLCK))) throw_in_use(path);
+    if (!is_locked) throw_in_use(path);
     if (!is_file_at(file, path)) continue;
     if (!has_other_name) return file;
     replace_by_copy(file, info, path);
@@ -100,7 +83,12 @@ bool is_file_at(const Descriptor& file, const std::string& path) {
 }
 
 bool is_open_elsewhere(const Descriptor& file) {
-  return refuses_lease(file, F_WRLCK);
+  // An open() during the lease sends a signal. The default, SIGIO, would end this process.
+  if (fcntl(file.get(), F_SETSIG, SIGURG) != 0) return false;
+  // The kernel refuses a write lease while the file is open elsewhere.
+  if (fcntl(file.get(), F_SETLEASE, F_WRLCK) != 0) return errno == EAGAIN;
+  fcntl(file.get(), F_SETLEASE, F_UNLCK);
+  return false;
 }
 
 }  // namespace inkmesh::store

@@ -19,8 +19,6 @@ class ExpungedFinder {
   bool finds_in(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value);
 
  private:
-  RangeSet read_forgotten(MDB_txn* txn) const;
-
   const Tables& tables_;
   Channel channel_;
   RangeSet forgotten_;  ///< of channel_

@@ -28,17 +28,16 @@ void add_history(MDB_txn* txn, const Tables& tables, std::uint64_t page_bytes, S
 }
 
 bool HistoryTable::add_forgotten(const Channel& channel, RangeSet& forgotten) {
-  std::optional<RangeSet> known;
-  {
-    const auto snapshot = snapshots_.take();
-    known = forgotten_in(snapshot->txn, tables_, channel);
-  }
-  if (!known) return true;
-  RangeSet all = *known;
-  all.add(forgotten);
-  const bool is_known = all == *known;
-  const RangeSet more = std::exchange(forgotten, std::move(all));
-  return is_known || write_([&](WriteBatch& batch) { batch.forget(channel, more); }).result == WriteResult::ok;
+  const RangeSet known = forgotten_in(snapshots_.take()->txn, tables_, channel);
+  const RangeSet more = forgotten.without(known);
+  forgotten.add(known);
+  return more.empty() || write_([&](WriteBatch& batch) { batch.forget(channel, more); }).result == WriteResult::ok;
+}
+
+void HistoryTable::replace_placeholder(const Channel& channel, const RangeSet& forgotten) {
+  if (forgotten.empty() || !has_forgotten_placeholder(snapshots_.take()->txn, tables_, channel)) return;
+  // If the store is full, the next read tries again. The next write reports any other failure.
+  write_([&](WriteBatch& batch) { batch.forget(channel, forgotten); });
 }
 
 WriteOutcome HistoryTable::add(const std::vector<Strokes>& groups, std::uint64_t removed_at) {
@@ -76,8 +75,7 @@ std::map<Origin, RunEntries> HistoryTable::missing(const AddToHistory& query) {
   for (const auto& [stroke, removed_at] : query.entries)
     given[stroke->origin].emplace(stroke->seq, RunEntry{stroke, removed_at});
   const auto snapshot = snapshots_.take();
-  const std::optional<RangeSet> forgotten = forgotten_in(snapshot->txn, tables_, query.channel);
-  if (!forgotten) return {};
+  const RangeSet forgotten = forgotten_in(snapshot->txn, tables_, query.channel);
   std::optional<TableCursor> removed;
   if (tables_.removed != 0) removed.emplace(snapshot->txn, tables_.removed);
   std::map<Origin, RunEntries> logs;
@@ -88,7 +86,7 @@ std::map<Origin, RunEntries> HistoryTable::missing(const AddToHistory& query) {
     std::optional<RunReader> history;
     if (removed) history.emplace(*removed, RecordKind::history, query.channel, origin);
     for (const auto& [seq, entry] : entries) {
-      if (core::is_forgotten(*forgotten, origin, seq) || (history && history->at(seq) != nullptr)) continue;
+      if (core::is_forgotten(forgotten, origin, seq) || (history && history->at(seq) != nullptr)) continue;
       // A damaged record may be repaired with a gap.
       const StrokePtr stored = log.at(seq);
       if (stored == nullptr || core::is_gap_of(*stored, *entry.stroke)) logs[origin].push_back(entry);

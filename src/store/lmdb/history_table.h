@@ -30,6 +30,8 @@ class HistoryTable {
   /// `forgotten`: the strokes that the channel's log removes for good. Adds those that are known already, and stores those that are
   /// not: an earlier release has stored such removals. Returns false when the store does not take the write.
   bool add_forgotten(const Channel& channel, RangeSet& forgotten);
+  /// See has_forgotten_placeholder(). `forgotten`: of a read of the channel.
+  void replace_placeholder(const Channel& channel, const RangeSet& forgotten);
   /// With Compact::forget_before: deletes what has to leave the history, and sets the fields of the answer that concern it. Returns
   /// false when the store does not take the writes.
   bool shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer);

@@ -69,7 +69,7 @@ std::string encode_due(std::string_view key, bool has_history);
 DueChannel decode_due(const Record& record);
 
 // ---- the sizes of drawings -----------------------------------------------------------------------------------------
-// These keys do not show the drawing's name, because release 0.5.0 would leave them behind when it deletes the drawing.
+// These keys do not show the drawing's name, because names may be personal data.
 
 /// Of the record with the size of a drawing's files and document together.
 std::string parts_key(std::string_view drawing);

@@ -44,8 +44,8 @@ void add_entry(const TablesView& view, std::vector<StoredHead>& heads, IndexReco
   }
   if (entry.has_removals && !entry.is_changed) {
     // Strokes that a person has removed permanently may wait for their compaction.
-    const std::optional<RangeSet> forgotten = forgotten_in(view.txn, view.tables, heads.front().channel);
-    entry.is_changed = forgotten && core::removes_for_good(*forgotten, core::kExpunged);
+    entry.is_changed =
+        core::removes_for_good(forgotten_in(view.txn, view.tables, heads.front().channel), core::kExpunged);
   }
   std::string key = entry_key(heads.front().channel);
   std::string value = encode_entry(key, entry);

@@ -38,6 +38,8 @@ constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
 /// Compaction commits, and lets other writers in, once it has read this much.
 constexpr std::size_t kCompactedBytesMax = std::size_t{4} << 20;
 constexpr std::size_t kCompactedStrokesMax = 4096;
+/// Their removal must fit into a record. It causes the next compaction, which finds the others.
+constexpr std::size_t kDuplicateRangesMax = 1000;
 
 /// The disk has no room for a larger data.mdb.
 struct FileCannotGrow : LmdbError {
@@ -420,14 +422,15 @@ void LmdbStore::for_each_log(Snapshot& snapshot, const Channel& channel, const O
 }
 
 ReadDone LmdbStore::read(const Read& read) {
-  return with_heads_mended([&] { return read_once(read); });
+  ReadDone done = with_heads_mended([&] { return read_once(read); });
+  history_.replace_placeholder(read.channel, done.forgotten);
+  return done;
 }
 
 ReadDone LmdbStore::read_once(const Read& read) {
   const auto snapshot = snapshots_.take();
   ReadDone done = read_strokes(*snapshot, read);
-  if (read.removed == Read::Removed::none)
-    done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
+  if (read.removed == Read::Removed::none) done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel);
   return done;
 }
 
@@ -708,6 +711,7 @@ void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed,
     const bool is_removed = removed.has(stroke->origin, stroke->seq);
     const bool first_is_removed = first->is_removed() || removed.has(first->origin, first->seq);
     if (is_first || is_removed == first_is_removed) continue;
+    if (duplicates.size() >= kDuplicateRangesMax) return;
     if (is_removed) {
       duplicates.add(first->origin, {first->seq, first->seq});
     } else {

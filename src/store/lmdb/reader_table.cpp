@@ -87,15 +87,10 @@ bool is_named_after(const std::string& prefix, const std::string& memory) {
   return !prefix.empty() && starts_with(memory, prefix) && is_of_this_user(memory);
 }
 
+/// The folders of 1.0.0 also have a link data.mdb.
 void remove_memory(const std::string& memory) {
   for (const char* name : {"/lock.mdb", "/data.mdb", "/store/lock.mdb", "/store/data.mdb", "/store", ""})
     std::remove((memory + name).c_str());
-}
-
-/// A folder in memory of releases up to 0.4.0 has a link to its store. In another container, the same path may be another store.
-bool may_be_of(const std::string& folder, const std::string& memory) {
-  std::error_code is_other;
-  return is_of_this_user(memory) && std::filesystem::equivalent(memory + "/data.mdb", folder + "/data.mdb", is_other);
 }
 
 }  // namespace
@@ -108,7 +103,6 @@ ReaderTable::ReaderTable(const std::string& folder, const Descriptor& data)
   const std::string left = memory_behind(opened_folder_);
   if (!is_unshared(path_) && !is_named_after(memory_prefix(folder), left)) {
     require_no_reader(left, data);
-    if (may_be_of(folder, left) && !is_in_use(path_)) remove_memory(left);
   } else if (access(path_.c_str(), R_OK) != 0 && errno == EACCES) {
     throw_file_error(path_, "cannot be opened", EACCES);
   } else if (is_in_use(path_)) {
@@ -143,7 +137,7 @@ void ReaderTable::link() const {
 
 /// For a table that may be another store's. This process must not share it, and with a new table it would overwrite a reader's pages.
 void ReaderTable::require_no_reader(const std::string& left, const Descriptor& data) const {
-  if ((!left.empty() && !may_be_of(folder_, left)) || !is_open_elsewhere(data) || !is_in_use(path_)) return;
+  if (!left.empty() || !is_open_elsewhere(data) || !is_in_use(path_)) return;
   throw StoreError("store folder " + folder_ +
                    ": another program, such as mdb_copy, is reading data.mdb, and would get a damaged copy. Start the "
                    "node again when it has ended.");
@@ -165,9 +159,8 @@ bool ReaderTable::put_in_memory() {
   const auto add_link = [&memory](const char* name, const std::string& target) {
     return symlink(target.c_str(), (memory + name).c_str()) == 0;
   };
-  // Releases up to 0.4.0 open the data.mdb that lies beside a table in use, also from a snapshot. This one makes their start fail.
-  if (create(memory + "/lock.mdb") != 0 || !add_link("/data.mdb", ".") ||
-      mkdir((memory + "/store").c_str(), S_IRWXU) != 0 || !add_link("/store/lock.mdb", "../lock.mdb") ||
+  if (create(memory + "/lock.mdb") != 0 || mkdir((memory + "/store").c_str(), S_IRWXU) != 0 ||
+      !add_link("/store/lock.mdb", "../lock.mdb") ||
       !add_link("/store/data.mdb", std::filesystem::absolute(folder_).string() + "/data.mdb")) {
     remove_memory(memory);
     return false;

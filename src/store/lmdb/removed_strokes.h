@@ -14,11 +14,11 @@
 
 namespace inkmesh::store {
 
-/// The strokes of the channel that no history may show. Nothing: they are too many, and the channel has no history. Throws LmdbError if
-/// the record is damaged.
-std::optional<RangeSet> forgotten_in(MDB_txn* txn, const Tables& tables, const Channel& channel);
-/// Stands for too many strokes.
-RangeSet everything();
+/// The strokes of the channel that no history may show. Throws LmdbError if the record is damaged.
+RangeSet forgotten_in(MDB_txn* txn, const Tables& tables, const Channel& channel);
+/// True if the channel's record is the placeholder that stores of 1.0.0 and earlier have in place of over 20,000 ranges. Until
+/// WriteBatch::forget() replaces it, forgotten_in() reads the channel's whole log.
+bool has_forgotten_placeholder(MDB_txn* txn, const Tables& tables, const Channel& channel);
 
 class RemovedStrokes {
  public:
@@ -33,15 +33,15 @@ class RemovedStrokes {
   bool add_alone(const Origin& origin, Seq after, Seq last, Page& page, std::vector<std::uint64_t>& removed_at);
 
   const RangeSet& forgotten() const {
-    return *forgotten_;
+    return forgotten_;
   }
 
  private:
   StrokePtr next(const Origin& origin, Seq first, Seq last);
 
   const Read& read_;
-  std::optional<TableCursor> cursor_;  ///< nothing: the channel has no history
-  std::optional<RangeSet> forgotten_;
+  std::optional<TableCursor> cursor_;  ///< nothing: the store has no history
+  const RangeSet forgotten_;
   Origin origin_;
   std::optional<RunReader> log_;  ///< of origin_
 };

@@ -125,16 +125,13 @@ RunWriter& WriteBatch::history() {
 }
 
 void WriteBatch::forget(const Channel& channel, const RangeSet& removes) {
-  /// With more ranges than these the channel has no history: each removal writes all of them.
-  constexpr std::size_t ranges_max = 20'000;
-  RangeSet found;
-  if (tables_.removed == 0 || !core::add_forgotten(removes, found)) return;
-  const std::optional<RangeSet> known = forgotten_in(txn_, tables_, channel);
-  if (!known) return;
-  RangeSet all = *known;
-  all.add(found);
-  if (all == *known) return;
-  if (all.size() > ranges_max) all = everything();
+  if (tables_.removed != 0 && core::removes_for_good(removes)) core::add_forgotten(removes, forgotten_[channel]);
+}
+
+void WriteBatch::put_forgotten(const Channel& channel, const RangeSet& more) {
+  RangeSet all = forgotten_in(txn_, tables_, channel);
+  if (more.without(all).empty() && !has_forgotten_placeholder(txn_, tables_, channel)) return;
+  all.add(more);
   const Key key = Key::of_heads(channel);
   const std::string value = encode_forgotten(key.bytes(), all);
   put(txn_, tables_.removed, key.bytes(), value);
@@ -189,6 +186,8 @@ void WriteBatch::finish() {
   ops_.flush();
   strokes_.finish();
   if (history_) history_->finish();
+  for (const auto& [channel, more] : std::exchange(forgotten_, {}))
+    put_forgotten(channel, more);
   for (const auto& [channel, moved] : std::exchange(moved_heads_, {})) {
     if (!tables_.has_index() || new_heads_.count(channel) != 0) continue;
     if (!index_.move_heads(channel, moved.hash_change, moved.has_removals)) new_heads_.insert(channel);

@@ -126,6 +126,7 @@ class WriteBatch {
   /// Stores new strokes and gaps, with their ops and their effects on the index. `log`: ascending, of one origin in a channel, not empty.
   void put_log(RunEntries log);
   void put_ops(RunEntries& log);
+  void put_forgotten(const Channel& channel, const RangeSet& more);
   void restore_ops(std::string_view channel);
   /// Deletes records of a table whose keys begin so, and returns their number.
   std::size_t erase_some(MDB_dbi table, std::string_view prefix, Erasure& erasure);
@@ -144,6 +145,7 @@ class WriteBatch {
   const std::uint64_t page_bytes_;
   /// By their keys. Those of the strokes so far.
   std::map<std::string, Head, std::less<>> heads_;
+  std::map<Channel, RangeSet> forgotten_;  ///< of forget(), so that finish() writes each channel's record once
   std::unordered_set<Channel> new_channels_;
   std::vector<Channel> duplicates_;
   std::uint64_t other_pages_ = 0;  ///< at most, for writes that pages_max() does not count otherwise

@@ -72,18 +72,17 @@ TEST_F(Admission, WhenAllHaveTheSameFaultAllServe) {
   EXPECT_TRUE(nodes_["ws1"].takes_clients());
 }
 
-TEST_F(Admission, NodesOfAnEarlierReleaseCountUnlessTheyAreFull) {
-  nodes_["ws2"].is_old = nodes_["ws3"].is_old = true;
+TEST_F(Admission, APeerWhoseHeartbeatsSayFullIsNoBetterOff) {
   feed("ws1", kExpired);
   run(4000);
   EXPECT_FALSE(ready("ws1"));
   for (int i = 0; i < 20; ++i) {
     // Their heartbeats say so for a moment after each refused write.
-    for (const char* old : {"ws2", "ws3"}) {
+    for (const char* peer : {"ws2", "ws3"}) {
       Heartbeat beat;
       beat.full = i % 4 == 0;
       beat.wall_us = (ms_ + 1'000'000'000) * 1000;
-      feed("ws1", GossipReceived{GossipMessage{old, nodes_[old].core->hello().epoch, beat}});
+      feed("ws1", GossipReceived{GossipMessage{peer, nodes_[peer].core->hello().epoch, beat}});
     }
     run(500);
     EXPECT_TRUE(ready("ws1") || i == 0);

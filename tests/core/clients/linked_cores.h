@@ -20,7 +20,7 @@ namespace inkmesh::linked_cores {
 
 constexpr MonotonicMs kStepMs = 50;
 
-/// Nodes that hear each other at once. Those of an earlier release do not know each other's faults.
+/// Nodes that hear each other at once.
 class LinkedCores : public testing::Test {
  protected:
   struct Node {
@@ -30,7 +30,6 @@ class LinkedCores : public testing::Test {
     std::vector<std::pair<MonotonicMs, ConnId>> sent_away;
     std::string reason;  ///< of the last one that was sent away
     bool up = true;
-    bool is_old = false;
     std::int64_t clock_error_ms = 0;
 
     bool takes_clients() const {
@@ -111,12 +110,7 @@ class LinkedCores : public testing::Test {
   void apply(const NodeId& id, SendFrame& frame) {
     Node& to = nodes_[frame.peer];
     if (!to.up) return;
-    std::vector<LinkMessage> messages;
-    for (LinkMessage& message : frame.frame.messages) {
-      const bool is_note = std::holds_alternative<Unfit>(message);
-      if (!is_note || (!to.is_old && !nodes_[id].is_old)) messages.push_back(std::move(message));
-    }
-    to.inbox.emplace_back(FrameReceived{id, nodes_[id].core->hello().epoch, {std::move(messages)}});
+    to.inbox.emplace_back(FrameReceived{id, nodes_[id].core->hello().epoch, std::move(frame.frame)});
   }
 
   void feed(const NodeId& id, Event event) {

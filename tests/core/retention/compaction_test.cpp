@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -560,6 +561,40 @@ TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesTogetherWithItsRe
   EXPECT_EQ(served({frame_of("ws1", {pulled})}), std::vector<Seq>{2});
 }
 
+/// The odd numbers, in more ranges than make the set large.
+RangeSet::Ranges odd_up_to(Seq last) {
+  RangeSet::Ranges odd;
+  for (Seq seq = 1; seq <= last; seq += 2)
+    odd.push_back({seq, seq});
+  return odd;
+}
+constexpr Seq kLastOfMany = 8401;
+
+TEST_F(WithheldStrokesTest, ASubscriberGetsNoneOfManyThatArriveAfterTheirRemoval) {
+  start({"me", "ws1"});
+  run(6000);
+  served({subscribe()});
+  auto remover = std::make_shared<Stroke>(*of_other(1, RangeSet({{"cccccccc~expunged", odd_up_to(kLastOfMany)}})));
+  remover->origin = "ws8~dddddddd";
+  remover->op = 99;
+  remover->data.clear();
+  served({frame_of("ws1", {StrokeRun{{remover}}})});
+  EXPECT_EQ(served({frame_of("ws1", {StrokeRun{{of_other(1), of_other(2), of_other(3)}}})}), std::vector<Seq>{2});
+}
+
+TEST_F(WithheldStrokesTest, WithoutAHistoryASubscriberGetsNoneOfManyErasedOnes) {
+  keep_ = {{"*", 0, 0, 0, 0}};
+  restart(kLastOfMany);
+  const Strokes stored = {of_other(1), of_other(2), of_other(3)};
+  served({ConnOpened{1, "ann"}}, stored);
+  served({removal(1, {{kOther, odd_up_to(kLastOfMany)}})}, stored);
+  const auto served_to = [&](ConnId conn) {
+    const std::vector<Seq> seqs = served({ConnOpened{conn, "bob"}, Subscribe{conn, 9, kDrawing, {}}}, stored);
+    return std::set<Seq>(seqs.begin(), seqs.end());
+  };
+  EXPECT_EQ(served_to(2), std::set<Seq>{2});
+}
+
 TEST_F(WithheldStrokesTest, ANewProcessCompactsThemSoon) {
   restart(2);
   served({}, {}, kFirstOfOtherForGood);
@@ -622,13 +657,16 @@ TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
 TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
   start({"me", "ws1"}, {{kDrawing, kOther, 5000, 7, 1}});
   Op op = 0;
+  // Otherwise a permanent removal waits for the shapes of its strokes.
+  const auto send = [&](RangeSet::Entries removes) {
+    removes.emplace_back("shapes~continue", RangeSet::Ranges{{1, 1}});
+    return turn({removal(++op, std::move(removes))});
+  };
   const auto first_error = [&](RangeSet::Entries removes) {
-    const auto error = first<SendError>(turn({removal(++op, std::move(removes))}));
+    const auto error = first<SendError>(send(std::move(removes)));
     return error ? std::optional(error->code) : std::nullopt;
   };
-  const auto is_stored = [&](RangeSet::Entries removes) {
-    return first<Append>(turn({removal(++op, std::move(removes))})).has_value();
-  };
+  const auto is_stored = [&](RangeSet::Entries removes) { return first<Append>(send(std::move(removes))).has_value(); };
   EXPECT_EQ(first_error({{"bbbbbbbb~expunged", {{1, 1}}}}), ErrorCode::bad_message) << "nobody has drawn it yet";
   EXPECT_EQ(first_error({{"ws1~bbbbbbbb", {{1, 1}}}}), ErrorCode::bad_message) << "the node id does not matter";
   EXPECT_TRUE(is_stored({{kOther, {{1, 5000}}}, {"cccccccc~expunged", {{1, 5000}}}}));

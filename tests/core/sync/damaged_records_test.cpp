@@ -122,8 +122,7 @@ class DamagedRecords : public testing::Test {
 TEST_F(DamagedRecords, SilenceDoesNotMeanThatAPeerHasNoCopy) {
   run(20'000);
   EXPECT_TRUE(repairs_.empty());
-  EXPECT_GT(std::count(asked_.begin(), asked_.end(), "ws1"), 10)
-      << "earlier releases drop requests while they are busy";
+  EXPECT_GT(std::count(asked_.begin(), asked_.end(), "ws1"), 10) << "a request can be lost";
   EXPECT_GT(std::count(asked_.begin(), asked_.end(), "ws2"), 10);
   run(20'000, {{"ws1", heads(kDamaged - 1)}});
   EXPECT_TRUE(repairs_.empty()) << "ws2 has not answered";

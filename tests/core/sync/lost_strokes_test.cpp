@@ -72,8 +72,8 @@ TEST_F(LostStrokesTest, LossesThatDidNotFitAreStillCountedWhenTheOthersAreBack) 
   constexpr std::size_t drawings = core::LostStrokes::kChannelsMax + 3;
   for (std::size_t number = 0; number < drawings; ++number)
     lost->add("drawing_" + std::to_string(number), origin, 1);
-  for (std::size_t number = 0; number < drawings; ++number)
-    lost->remove("drawing_" + std::to_string(number), origin, 1);
+  for (const LostStrokes& listed : lost->report())
+    lost->remove(listed.channel, origin, 1);
   restart_on_day(129);
   EXPECT_TRUE(lost->report().empty());
   EXPECT_EQ(lost->unlisted(), 3U);

@@ -71,7 +71,6 @@ TEST(StartPlan, FollowsTheTable) {
       {"a backup that runs alone elsewhere", backup, file(kOne, "there"), kOne, Id::unconfirmed},
       {"a node that was tried alone", member_of(kOne), {"ws1", kThree, "here", true}, kThree, Id::none},
       {"a single node with drawings grows", member_of(kOne), file(kThree), kOne},
-      {"--forget-cluster", member, {"ws1", kTwo, "here", false, true}, kTwo, Id::none},
       {"an old store with its file", listless, file(kThree), kThree},
       {"an old store with a longer file", listless, file(kFour), kFour},
       {"an old store that knows no machines", listless, file(kSharedMachine), kThree},

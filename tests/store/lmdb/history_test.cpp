@@ -234,6 +234,20 @@ TYPED_TEST(HistoryContract, OldEntriesAreForgotten) {
   EXPECT_THAT(texts(read_removed(store, Removed::alone)), IsEmpty());
 }
 
+TYPED_TEST(HistoryContract, StaysAfterAnyNumberOfPermanentRemovals) {
+  RangeSet::Ranges scattered{{4, 4}};
+  for (Seq seq = 8; scattered.size() <= 20'000; seq += 2)
+    scattered.push_back({seq, seq});
+  ASSERT_EQ(write(this->store(), append_of({removal(2, scattered, true)})).result, WriteResult::ok);
+  DiskStore& store = this->restarted();
+  EXPECT_THAT(texts(read_removed(store, Removed::in_place)),
+              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8-8", "9"));
+  EXPECT_EQ(read_removed(store, Removed::none).forgotten.size(), scattered.size());
+  ASSERT_TRUE(compact(store, 9, 2, 100).done);
+  ASSERT_TRUE(forget(store, 0).done);
+  EXPECT_THAT(texts(read_removed(store, Removed::alone)), ElementsAre("3", "5"));
+}
+
 TYPED_TEST(HistoryContract, ADeletedChannelHasNoHistory) {
   DiskStore& store = this->store();
   ASSERT_TRUE(store.erase(kDrawing).done);
@@ -296,20 +310,32 @@ TEST_F(HistoryOnDisk, ARewriteBeforeCompactionDoesNotReportPermanentRemovalsAsEr
     return store.usage().deleted_since_us;
   };
   Seq removals = 1;
-  // Stroke 4 is in the history, and the others in the log. From stroke 8 on, the ranges are too many for the channel's record.
+  // Stroke 4 is in the history, and the others in the log.
   for (const Seq seq : {Seq{4}, Seq{7}, Seq{8}, Seq{1}}) {
-    for (Seq next = 100; seq == 8 && next < 42'000;) {
-      RangeSet::Ranges scattered;
-      for (; scattered.size() < 400; next += 2)
-        scattered.push_back({next, next});
-      ASSERT_EQ(write(store, append_of({removal(++removals, scattered, true)})).result, WriteResult::ok);
-    }
     ASSERT_EQ(write(store, append_of({removal(++removals, {{seq, seq}}, true)})).result, WriteResult::ok);
     ASSERT_EQ(store.put_meta({{kDeletedEntry, "17"}}).result, WriteResult::ok);
     EXPECT_EQ(deleted_since_after_rewrite(), 17U) << seq;
     ASSERT_TRUE(compact(store, 9, removals, 100).done);
     ASSERT_TRUE(forget(store, 0).done);
     EXPECT_EQ(deleted_since_after_rewrite(), 0U) << seq;
+  }
+}
+
+TEST_F(HistoryOnDisk, CompactionsReportManyCopiesOfRemovedStrokesInParts) {
+  constexpr Seq last = 2010;
+  ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 10, last)).result, WriteResult::ok);
+  Strokes copies;
+  Seq of_b = 1;
+  for (Seq seq = 10; seq <= last; seq += 2)
+    copies.push_back(with_op(make_stroke(kDrawing, kB, ++of_b), make_stroke(kDrawing, kA, seq)->client, seq));
+  copies.push_back(removing(make_stroke(kDrawing, kB, of_b + 1), RangeSet({{kB, {{2, of_b}}}})));
+  ++of_b;
+  ASSERT_EQ(write(*store_, append_of(copies)).result, WriteResult::ok);
+  for (const std::size_t ranges : {1000U, 1U, 0U}) {
+    const RangeSet found = compact(*store_, last, of_b, 100).duplicates;
+    ASSERT_EQ(found.size(), ranges);
+    if (ranges == 0) break;
+    ASSERT_EQ(write(*store_, append_of({removal(++of_b, found.of(kA))})).result, WriteResult::ok);
   }
 }
 
@@ -382,6 +408,24 @@ TEST_F(HistoryOnDisk, TheScrubAsksForARepairOfTheRecordOfPermanentRemovals) {
   EXPECT_THROW(store_->check_part("5"), StoreError);  // the part with the history
   EXPECT_TRUE(is_marked_damaged(folder_.path()));
   EXPECT_THROW(read_removed(*store_, Removed::alone), StoreError);
+}
+
+TEST_F(HistoryOnDisk, ItReturnsInAStoreWithThePlaceholderForTooManyPermanentRemovals) {
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{4, 4}}, true)})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(*store_, 9, 2, 100).done);
+  ASSERT_EQ(write(*store_, append_of({removal(3, {{8, 8}}, true)})).result, WriteResult::ok);
+  store_.reset();
+  const std::string key(Key::of_heads(kDrawing).bytes());
+  const std::string listed = stored_records(folder_.file(), "removed").at(key);
+  with_tables(folder_, [&key](MDB_txn* txn) {
+    MDB_dbi table = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
+    put(txn, table, key, encode_forgotten(key, RangeSet({{"*", {{1, 1}}}})));
+  });
+  reopen();
+  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)),
+              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8-8", "9"));
+  EXPECT_EQ(stored_records(folder_.file(), "removed").at(key), listed);
 }
 
 TEST_F(HistoryOnDisk, ARepairRebuildsTheRecordOfPermanentRemovals) {

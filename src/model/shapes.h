@@ -1,0 +1,84 @@
+// The rule: a permanent removal of a shape's current version ends all its versions, also those that are stored later.
+//
+// A gap does not tell of which shape its stroke was a version. So the node that accepts such a removal adds the shape to it, under a
+// name that gaps keep (see removal_marks.h for such names):
+//
+//   NAME~finished       with the number 1: the shape NAME~replaced
+//   0-HASH~finished     with the number OP: the shape OP-HASH~replaced, so that one client's strokes take few ranges
+//   shapes~continue     from a client: this removal finishes no shape
+//
+// Versions of a finished shape are orphans (core/clients/orphans.h).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "inkmesh/range_set.h"
+#include "inkmesh/stroke.h"
+
+namespace inkmesh::core {
+
+constexpr std::string_view kShapesContinue = "shapes~continue";
+
+/// The `NAME~finished` entries of `removes`.
+RangeSet finished_in(const RangeSet& removes);
+/// True if `removes` finishes the shape with this `NAME~replaced`.
+bool is_finished(const RangeSet& removes, std::string_view shape);
+
+/// The `removes` of a publish with further names, and with the `HASH~original` by which its retries are recognized.
+std::shared_ptr<const RangeSet> with_added(std::string_view data, const RangeSet& removes, RangeSet added);
+
+/// The versions of all shapes of a channel. It takes 64 bytes for each stroke, and about 100 for each client and each `NAME~replaced`.
+/// `removed`, in its methods: all `removes` of the channel, and the numbers of its gaps.
+class ShapeIndex {
+ public:
+  ShapeIndex() = default;
+  ShapeIndex(ShapeIndex&&) = default;
+  ShapeIndex& operator=(ShapeIndex&&) = default;
+
+  /// A stroke or gap of the log, or a stroke of the history, in any order.
+  void add(const Stroke& entry);
+
+  bool has_later_versions() const {
+    return has_later_versions_;
+  }
+  /// The `NAME~replaced` of that stroke, or else of a version that has replaced it. Empty: there is neither.
+  std::string shape_at(std::string_view origin, Seq seq) const;
+  /// The marks of the shapes whose current version `removal` expunges: the one that is shown, or the last one of an erased shape.
+  RangeSet finished_by(const RangeSet& removal, const RangeSet& removed) const;
+  /// The permanent removal of the remaining versions of finished shapes.
+  RangeSet removal_of_finished(const RangeSet& removed) const;
+
+ private:
+  /// The name and number of its mark.
+  using Shape = std::pair<const std::string*, std::uint64_t>;
+  using Place = std::pair<const Origin*, Seq>;
+  struct Version {
+    Place place;
+    TimeUs ts = 0;
+    std::uint64_t op_hash = 0;  ///< of its client and op, so duplicates have the same
+    Shape shape;
+    Place replaced;  ///< the stroke that a later version removes, if that is exactly one
+  };
+
+  const std::string* intern(std::string name) {
+    return &*names_.insert(std::move(name)).first;
+  }
+  static bool expunges_current(const std::vector<const Version*>& versions, const RangeSet& removal,
+                               const RangeSet& removed);
+
+  std::set<std::string, std::less<>> names_;  ///< of origins and marks
+  std::vector<Version> versions_;
+  bool has_later_versions_ = false;
+};
+
+/// The strokes that `removes` lists under their origins. Empty if they are more than `count_max`.
+std::vector<std::pair<Origin, Seq>> strokes_in(const RangeSet& removes, std::size_t count_max);
+
+}  // namespace inkmesh::core
