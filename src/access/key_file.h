@@ -1,5 +1,5 @@
-// Finds keys and certificates in a file, in the forms that tools and identity providers write: PEM, DER, base64 or hex of
-// those, JWK, JWKS, and JSON objects of certificates. docs/reference/tokens.md lists them. Tokens, TLS and node keys share this reader.
+// Reads keys and certificates as PEM, DER, one line of base64, JWK, JWKS, or a JSON object of certificates.
+// docs/reference/tokens.md lists the forms. Tokens, TLS and node keys share this reader.
 #pragma once
 
 #include <string>
@@ -24,19 +24,20 @@ struct KeyFile {
   std::vector<CertificatePtr> certificates;
   std::vector<std::string> secrets;  ///< of JWKs of the type `oct`
 
-  /// A part that was recognized and cannot be used, with the remedy: "a PKCS#12 archive. Extract ...". Empty: none.
+  /// The first PEM block or JWK that cannot be read, for a message. Empty: none.
   std::string unusable;
-  bool has_unusable_public_key = false;
   bool has_damaged_certificate = false;
 
-  /// True if the file has a public key, usable or not, and nothing that is secret.
-  bool is_public() const;
   /// What the file has, for the end of "expected X, found ": "a certificate", or `unusable`.
   std::string description() const;
 };
 
 /// Reads all keys and certificates: read_file() limits their number. Does not throw for any contents.
 KeyFile parse_key_file(std::string_view contents);
+
+/// True if the bytes show a public key or a certificate, also a damaged one or one in a format that parse_key_file() does not read.
+/// Such a file must not become a secret for HS256.
+bool resembles_key(std::string_view contents);
 
 /// The name of a missing file, for a message. It is left out if it may be the secret or the key that belongs into the file.
 std::string shown_path(const std::string& path);

@@ -385,10 +385,9 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
 
 const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const {
   if (now_s > token.expires_s + kClockToleranceS) return kExpired.data();
-  if (is_revoked(token, now_s))
-    return is_postdated(token, now_s) ? "the token was revoked, because its iat lies in the future" : kRevoked;
+  if (is_revoked(token, now_s)) return is_postdated(token, now_s) ? kPostdated : kRevoked;
   const bool has_key = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key.hash == token.key; });
-  return has_key ? nullptr : "the key that signed the token is not in use any more";
+  return has_key ? nullptr : kKeyRemoved;
 }
 
 bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
@@ -460,7 +459,7 @@ std::variant<Access, std::string> access_with(const TokenChecker* tokens, const 
                                               std::int64_t now_s) {
   if (tokens == nullptr) return Access{};
   if (!token) {
-    if (tokens->anonymous()->none()) return "a token is required";
+    if (tokens->anonymous()->none()) return kTokenRequired;
     return Access{nullptr, tokens->anonymous()};
   }
   auto checked = tokens->check(*token, now_s);

@@ -24,6 +24,9 @@ namespace inkmesh::access {
 /// Why a token is refused that may be replaced by a new one.
 inline constexpr std::string_view kExpired = "the token has expired";
 inline constexpr const char* kRevoked = "the token was revoked";
+inline constexpr const char* kPostdated = "the token was revoked, because its iat lies in the future";
+inline constexpr const char* kKeyRemoved = "the key that signed the token is not in use any more";
+inline constexpr const char* kTokenRequired = "a token is required";
 /// Why a client has to try again later, or at another node.
 inline constexpr const char* kRevocationsUnknown = "starting: the node does not know yet which tokens were revoked";
 

@@ -44,21 +44,24 @@ std::runtime_error other_algorithm(const std::vector<FoundKey>& keys, TokenAlgor
                             ". Write algorithm: " + name + ", and name the file as public_key_file");
 }
 
-bool has_pem(const std::string& contents) {
-  return contents.find("-----BEGIN") != std::string::npos;
+/// False for a file with a key pair or a part of one. One line of base64 is a secret even if it has a private key.
+bool is_secret(const std::string& contents, const KeyFile& file) {
+  if (!file.private_keys.empty()) return decode_any_base64(secret_in(contents)).has_value();
+  return !file.secrets.empty() || (file.public_keys.empty() && file.unusable.empty() && !resembles_key(contents));
 }
 
 /// The bytes of the file without its line break come first. A back end may also have the same text without the byte order
 /// mark, UTF-16, spaces and quotes that a shell has added, or the secret inside a JWK.
 std::vector<std::string> secrets_in(const std::string& contents, const KeyFile& file) {
   std::vector<std::string> secrets = {secret_in(contents)};
-  if (secrets.front().size() < kSecretBytesMin) {
-    throw std::runtime_error("a secret needs at least 32 bytes. Make one with: openssl rand -hex 32");
-  }
   std::string text = as_utf8(contents);
   text.erase(text.find_last_not_of(" \t\r\n") + 1);
   text.erase(0, text.find_first_not_of(" \t\r\n"));
   const bool is_ascii = std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
+  const bool is_utf16_text = is_ascii && contents.find('\0') != std::string::npos;
+  if ((is_utf16_text ? text : secrets.front()).size() < kSecretBytesMin) {
+    throw std::runtime_error("a secret needs at least 32 bytes. Make one with: openssl rand -hex 32");
+  }
   const bool is_quoted =
       text.size() > 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
   std::vector<std::string> others = file.secrets;
@@ -71,14 +74,14 @@ std::vector<std::string> secrets_in(const std::string& contents, const KeyFile& 
 }
 
 std::vector<TokenKey> checking_secrets(const std::string& contents, const KeyFile& file) {
-  if (file.is_public()) {
-    const std::string remedy = file.public_keys.empty()
-                                   ? "the file has " + file.description()
-                                   : other_algorithm(file.public_keys, TokenAlgorithm::hs256).what();
+  if (!is_secret(contents, file)) {
+    if (!file.private_keys.empty())
+      throw std::runtime_error("expected a secret, which openssl rand -hex 32 makes, found a private key");
+    const std::string remedy =
+        file.public_keys.empty()
+            ? "this file looks like a key or a certificate. Make a secret with: openssl rand -hex 32"
+            : other_algorithm(file.public_keys, TokenAlgorithm::hs256).what();
     throw std::runtime_error("a public key is no secret, because everybody could sign tokens with it: " + remedy);
-  }
-  if (has_pem(contents)) {
-    throw std::runtime_error("expected a secret, which openssl rand -hex 32 makes, found " + file.description());
   }
   std::vector<TokenKey> keys;
   for (std::string& secret : secrets_in(contents, file))
@@ -99,8 +102,7 @@ CheckingKeys checking_keys(TokenAlgorithm algorithm, const std::string& contents
   if (!file.secrets.empty())
     throw std::runtime_error("expected only public keys, found a secret for HS256. Put it in a file of its own");
   if (file.public_keys.empty()) {
-    throw std::runtime_error("expected a public key or a certificate in PEM, DER, base64, JWK or JWKS, found " +
-                             file.description());
+    throw std::runtime_error("expected a public key or a certificate, found " + file.description());
   }
   CheckingKeys usable;
   for (FoundKey& found : file.public_keys) {
@@ -123,16 +125,12 @@ CheckingKeys checking_keys(TokenAlgorithm algorithm, const std::string& contents
 
 TokenKey signing_key(const std::string& contents) {
   KeyFile file = parse_key_file(contents);
-  if (!file.private_keys.empty() && decode_any_base64(secret_in(contents)))
-    return {SignatureKey(secret_in(contents)), {}};
+  if (is_secret(contents, file)) return {SignatureKey(std::move(secrets_in(contents, file).front())), {}};
   for (FoundKey& found : file.private_keys) {
     if (const auto algorithm = algorithm_of(found)) return {SignatureKey(*algorithm, std::move(found.key)), found.id};
   }
   if (!file.private_keys.empty()) throw unsuitable(file.private_keys.front());
-  if (file.is_public() || !file.unusable.empty() || has_pem(contents)) {
-    throw std::runtime_error("expected a secret or a private key, found " + file.description());
-  }
-  return {SignatureKey(std::move(secrets_in(contents, file).front())), {}};
+  throw std::runtime_error("expected a secret or a private key, found " + file.description());
 }
 
 }  // namespace inkmesh::access

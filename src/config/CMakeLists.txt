@@ -2,5 +2,4 @@ find_package(yaml-cpp REQUIRED)
 
 inkmesh_library(inkmesh_config)
 target_compile_options(inkmesh_config PRIVATE ${INKMESH_LESS_OPTIMIZED})
-find_library(UNISTRING unistring REQUIRED)
-target_link_libraries(inkmesh_config PUBLIC inkmesh_model ${UNISTRING} PRIVATE yaml-cpp)
+target_link_libraries(inkmesh_config PUBLIC inkmesh_model PRIVATE yaml-cpp)

@@ -13,6 +13,7 @@
 
 #include "base/board_name.h"
 #include "base/ip_network.h"
+#include "base/text.h"
 #include "inkmesh/access.h"
 
 namespace inkmesh::config {
@@ -116,14 +117,15 @@ std::optional<Address> direct_admin_address(const NodeSettings& node) {
   return Address{node.mesh.advertise.host, node.admin->port};
 }
 
-UrlParts split_url(const std::string& url) {
-  const bool tls = url.rfind("https://", 0) == 0;
-  const std::size_t begin = url.find("://") + 3;
-  const std::size_t end = std::min(url.find('/', begin), url.size());
-  const std::string place = url.substr(begin, end - begin);
+std::optional<UrlParts> split_url(std::string_view url) {
+  const bool tls = starts_with(url, "https://");
+  if (!tls && !starts_with(url, "http://")) return std::nullopt;
+  url.remove_prefix(url.find("//") + 2);
+  const std::string place(url.substr(0, url.find_first_of("/?#")));
   std::optional<Address> address = parse_address(place);
   if (!address) address = parse_address(place + (tls ? ":443" : ":80"));
-  return {tls, address.value_or(Address()), url.substr(end)};
+  if (!address) return std::nullopt;
+  return UrlParts{tls, *address, std::string(url.substr(place.size()))};
 }
 
 bool is_wildcard(const Address& address) {

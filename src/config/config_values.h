@@ -31,10 +31,10 @@ std::optional<Address> direct_admin_address(const NodeSettings& node);
 struct UrlParts {
   bool tls = false;
   Address address;
-  std::string path;  ///< empty, or with a slash only in front
+  std::string path;  ///< all behind the host and port, unchecked
 };
-/// Of a NodeSettings::client_url that is not empty.
-UrlParts split_url(const std::string& url);
+/// Parses a URL that begins with http:// or https://, and has no user name. The default port is that of the scheme.
+std::optional<UrlParts> split_url(std::string_view url);
 
 /// Parses a time as RFC 3339 writes it, such as "2026-12-22T13:30:00.123+01:00", or a date, which stands for its first moment
 /// in UTC. Returns seconds since 1970; a part of a second counts as a whole one.

@@ -28,23 +28,21 @@ bool stays_on_machine(const Address& address) {
 
 /// Fills `tls`, `address` and `target`. Returns what is wrong with the URL; empty: nothing.
 std::string take_webhook_url(std::string_view url, WebhookSettings& hook) {
-  hook.tls = starts_with(url, "https://");
-  if (!hook.tls && !starts_with(url, "http://")) return "it begins with neither https:// nor http://";
-  url.remove_prefix(url.find("//") + 2);
-  const std::string host(url.substr(0, url.find_first_of("/?#")));
-  if (host.find('@') != std::string::npos)
+  if (!starts_with(url, "https://") && !starts_with(url, "http://"))
+    return "it begins with neither https:// nor http://";
+  const auto parts = split_url(url);
+  if (!parts && url.find('@') != std::string_view::npos)
     return "it has a user or a password. Remove them: the receiver recognizes a node by its signature";
-  const bool has_port = host.find(':') != std::string::npos && host.back() != ']';
-  const auto address = parse_address(has_port ? host : host + (hook.tls ? ":443" : ":80"));
-  if (!address || is_wildcard(*address)) return "its host or port is not valid";
-  const std::string target(url.substr(host.size()));
+  if (!parts || is_wildcard(parts->address)) return "its host or port is not valid";
+  const std::string& target = parts->path;
   const auto needs_escape = [](char c) {
     const auto byte = static_cast<unsigned char>(c);
     return byte <= ' ' || byte > '~' || std::string_view("\"#<>\\^`{|}").find(c) != std::string_view::npos;
   };
   if (std::any_of(target.begin(), target.end(), needs_escape))
     return "its path or query has a character that must be percent-encoded, such as a space or #";
-  hook.address = *address;
+  hook.tls = parts->tls;
+  hook.address = parts->address;
   hook.target = starts_with(target, "/") ? target : "/" + target;
   if (hook.target.size() > kWebhookTargetBytesMax)
     return "its path and query are longer than " + counted(kWebhookTargetBytesMax, "byte");

@@ -98,13 +98,7 @@ std::optional<Address> read_advertised(const Entry& entry, Mistakes& mistakes) {
 std::optional<std::string> parse_url(std::string text) {
   while (!text.empty() && text.back() == '/')
     text.pop_back();
-  const std::size_t host = text.rfind("https://", 0) == 0 ? 8 : text.rfind("http://", 0) == 0 ? 7 : 0;
-  const std::size_t host_end = std::min(text.find('/', host), text.size());
-  const std::string authority = text.substr(host, host_end - host);
-  const bool has_port =
-      authority.find(':', authority.find(']') == std::string::npos ? 0 : authority.find(']')) != std::string::npos;
-  const bool valid = host != 0 && parse_address(has_port ? authority : authority + ":443") &&
-                     text.find_first_of(" ?#\"\\<>") == std::string::npos;
+  const bool valid = split_url(text) && text.find_first_of(" ?#\"\\<>") == std::string::npos;
   return valid ? std::optional(std::move(text)) : std::nullopt;
 }
 

@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -11,27 +10,10 @@
 #include <new>
 #include <utility>
 
-#include <asio/execution/context.hpp>
-#include <asio/query.hpp>
+#include <asio/post.hpp>
 
 namespace inkmesh::net {
 namespace {
-
-using asio::detail::operation;
-using asio::detail::reactor;
-using asio::detail::reactor_op;
-
-/// After this result Asio starts the next wait without any call, unless epoll has reported the socket in between.
-reactor_op::status end_wait(reactor_op* /*wait*/) {
-  return reactor_op::done_and_exhausted;
-}
-
-/// Asio keeps what epoll has last reported for a socket in a protected member of a private base class.
-struct EpollEvents : operation {
-  static unsigned of(reactor::per_descriptor_data state) {
-    return reinterpret_cast<operation*>(state)->*&EpollEvents::task_result_;
-  }
-};
 
 /// True if the kernel reports that neither bytes nor a FIN follow those of the message.
 bool nothing_follows(const msghdr& message) {
@@ -74,27 +56,12 @@ BIO_METHOD* make_bio_method() {
 
 }  // namespace
 
-Socket::Wait::Wait() : reactor_op(asio::error_code(), end_wait, on_complete) {}
-
-/// Without a `scheduler` the io_context is being destroyed.
-void Socket::Wait::on_complete(void* scheduler, operation* base, const asio::error_code&, std::size_t) {
-  auto& wait = *static_cast<Wait*>(base);
-  const std::shared_ptr<Reader> waiting = std::move(wait.reader);
-  if (scheduler == nullptr) return;
-  const asio::error_code error = wait.ec_;
-  if (error) wait.ec_.clear();
-  waiting->on_readable(error);
-}
-
-Socket::Socket(asio::ip::tcp::socket&& socket)
-    : asio::ip::tcp::socket(std::move(socket)),
-      reactor_(asio::use_service<reactor>(asio::query(get_executor(), asio::execution::context))) {}
+Socket::Socket(asio::ip::tcp::socket&& socket) : asio::ip::tcp::socket(std::move(socket)) {}
 
 void Socket::await_input(std::shared_ptr<Reader> reader, bool at_once) {
-  wait_.reader = std::move(reader);
-  if (at_once || !empty_) return reactor_.post_immediate_completion(&wait_, false);
+  if (at_once || !empty_) return asio::post(get_executor(), [reader = std::move(reader)] { reader->on_readable({}); });
   empty_ = false;
-  reactor_.start_op(reactor::read_op, native_handle(), impl_.get_implementation().reactor_data_, &wait_, false, true);
+  async_wait(wait_read, [reader = std::move(reader)](const asio::error_code& error) { reader->on_readable(error); });
 }
 
 ssize_t Socket::read_now(char* into, std::size_t size, int flags) {
@@ -115,13 +82,8 @@ ssize_t Socket::read_now(char* into, std::size_t size, int flags) {
   message.msg_control = control.data();
   message.msg_controllen = control.size();
   const ssize_t got = recvmsg(native_handle(), &message, flags | MSG_DONTWAIT);
-  empty_ = got < 0 ? errno == EAGAIN : got > 0 && nothing_follows(message) && !has_hung_up();
+  empty_ = got < 0 ? errno == EAGAIN : got > 0 && nothing_follows(message);
   return got;
-}
-
-/// TCP_INQ does not tell of a reset, and epoll reports a reset only once, possibly together with the last bytes.
-bool Socket::has_hung_up() {
-  return (EpollEvents::of(impl_.get_implementation().reactor_data_) & (EPOLLERR | EPOLLHUP)) != 0;
 }
 
 ssize_t Socket::write_now(const char* bytes, std::size_t size) {

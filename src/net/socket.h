@@ -1,8 +1,7 @@
 // A TCP socket that is read only when it has something to read.
 //
-// Asio's async_read_some() first tries to read, which fails after nearly every message, and its async_wait() calls epoll_ctl() each
-// time. Here the kernel reports with each read whether more bytes wait (TCP_INQ), and the wait for further bytes costs no system call.
-// Asio has no public interface for such a wait, so this class alone uses its reactor.
+// Asio's async_read_some() needs a buffer for each idle connection, and first tries to read, which fails after nearly every message.
+// Here the kernel reports with each read whether more bytes wait (TCP_INQ).
 #pragma once
 
 #include <sys/types.h>
@@ -12,10 +11,6 @@
 
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
-
-// These compile only after Asio's public headers.
-#include <asio/detail/reactor.hpp>
-#include <asio/detail/reactor_op.hpp>
 
 #include "access/openssl.h"
 
@@ -50,17 +45,6 @@ class Socket : public asio::ip::tcp::socket {
   access::BioPtr make_bio();
 
  private:
-  struct Wait : asio::detail::reactor_op {
-    Wait();
-    static void on_complete(void* scheduler, asio::detail::operation* base, const asio::error_code&, std::size_t);
-
-    std::shared_ptr<Reader> reader;  ///< null: nobody waits
-  };
-
-  bool has_hung_up();
-
-  asio::detail::reactor& reactor_;
-  Wait wait_;
   bool empty_ = true;
   bool asked_for_rest_ = false;  ///< TCP_INQ is set
 };

@@ -24,8 +24,6 @@ struct RunOptions {
   unsigned threads = 0;
   /// The store comes from a backup, so it may lack strokes that this node acknowledged later.
   bool restored = false;
-  /// The store forgets its cluster and its node list. It then belongs to the cluster of the cluster file, with all its strokes and deletions.
-  bool forget_cluster = false;
   /// A file descriptor. Once clients can connect, the node writes `ready\n` to it and closes it. -1: none. The node also tells
   /// systemd, if that waits for it.
   int ready_fd = -1;

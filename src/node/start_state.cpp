@@ -93,14 +93,13 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
                        const StoreAtStart& stored) {
   const std::map<std::string, std::string> meta = store.meta();
   const std::string kept_list = path_of(file.storage.path, self) + "/old_list.yaml";
-  const bool reads_list = predates_state(meta) && !options.forget_cluster;
-  NodeState state = load_state(meta, reads_list ? read_kept_list(kept_list) : std::nullopt);
+  NodeState state = load_state(meta, predates_state(meta) ? read_kept_list(kept_list) : std::nullopt);
   // Only leaving takes the list out of the state record. The store of an earlier release may lack it for other reasons.
   const bool has_handed_off = !predates_state(meta) && !state.list && !state.removed_by().empty();
   // Without a reload, the node could never get from that list to the file's.
   if (!options.reload) state.list.reset();
 
-  StartFacts facts{self, node_list(file), {}, stored.channels + stored.deletions == 0, options.forget_cluster};
+  StartFacts facts{self, node_list(file), {}, stored.channels + stored.deletions == 0};
   if (const NodeSettings* const own = find_node(file.nodes, self)) facts.address = format_address(own->mesh.advertise);
   // A backup from before keys were turned on or off cannot reach the nodes that were removed since.
   if (state.is_copy() && !facts.address.empty() && state.node(self).entry.keys.empty() == is_encrypted(file))
@@ -122,10 +121,6 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
   if (put_entries(store, start.unwritten)) {
     start.unwritten.clear();
     std::filesystem::remove(kept_list);
-  }
-  if (options.forget_cluster) {
-    log(Severity::warning,
-        "the store has forgotten its cluster and its node list. Start the node without --forget-cluster next time");
   }
   return start;
 }

@@ -100,7 +100,7 @@ std::optional<HttpResponse> Admission::admit_websocket(const ClientProtocol* pro
   if (auto refusal = refusal_of_version(request_)) return refusal;
   if (shard_.is_draining()) return http_error(503, kNodeStops);
   if (protocol == nullptr) return http_error(404, "WebSocket connections are made to " + shard_.paths());
-  if (!allows_page()) return http_error(403, kForeignPage);
+  if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
   if (auto refusal = refusal_of_fields(request_, protocol->endpoint().subprotocol)) return refusal;
   if (const auto reason = std::atomic_load(&shard_.shared().refusal)) return http_error(503, *reason);
   if (shard_.tokens() != nullptr && !shard_.tokens()->knows_revocations())
@@ -160,7 +160,7 @@ std::optional<HttpResponse> Admission::refusal_at_door() {
   const Route& route = reader_.route();
   if (shard_.is_draining()) return over_limit(503, kNodeStops);
   if (!connection_.take_place() && !route.has(kProbe)) return over_limit(503, kManyConnections);
-  if (!allows_page()) return http_error(403, kForeignPage);
+  if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
   if (!is_method(request_.get_method())) return http_error(501, "the node does not know this method");
   if (connection_.is_admin() && !route.has(kAtAdminAddress) && !is_open_listing()) {
     return http_refusal(404, ProblemCode::admin_address,
@@ -216,7 +216,8 @@ std::optional<HttpResponse> Admission::check_token(const Route& route, HttpReque
   } else if (!needs_valid_one) {
     asked.access = {nullptr, tokens->anonymous()};
   } else {
-    return http_error(401, std::get<std::string>(access) + (in_query.empty() ? misplaced_token(request_) : ""));
+    const std::string& reason = std::get<std::string>(access);
+    return http_refusal(401, token_problem(reason), reason + (in_query.empty() ? misplaced_token(request_) : ""));
   }
   return std::nullopt;
 }

@@ -5,13 +5,21 @@
 
 #include "base/clock.h"
 #include "base/random_seed.h"
+#include "model/coded_reason.h"
 #include "model/publish_rate.h"
+#include "server/refusal_texts.h"
 
 namespace inkmesh::server {
 namespace {
 
 SendError refusal(ErrorCode code, std::string message, std::uint32_t retry_ms = 0) {
   return SendError{0, std::nullopt, code, std::move(message), retry_ms};
+}
+
+SendError token_refusal(const std::string& reason) {
+  SendError error = refusal(ErrorCode::unauthorized, reason);
+  error.problem = token_problem(reason);
+  return error;
 }
 
 FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoint, std::size_t message_bytes_max) {
@@ -58,7 +66,7 @@ Rate ClientProtocol::publish_rate(const ClientState& client) const {
 
 std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientHello&& hello) {
   auto access = access_with(client, hello.token);
-  if (const auto* reason = std::get_if<std::string>(&access)) return refusal(ErrorCode::unauthorized, *reason);
+  if (const auto* reason = std::get_if<std::string>(&access)) return token_refusal(*reason);
   auto refused = identify(client, std::move(std::get<access::Access>(access)), std::move(hello));
   if (!refused) report_opened(client);
   return refused;
@@ -101,7 +109,7 @@ std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::s
   if (!client.opened) return refuse("the first token comes with hello");
   if (tokens_ == nullptr) return refuse("this cluster has no auth: it needs no tokens");
   auto access = access::access_with(tokens_.get(), token, wall_s());
-  if (const auto* reason = std::get_if<std::string>(&access)) return refuse(*reason);
+  if (const auto* reason = std::get_if<std::string>(&access)) return token_refusal(*reason);
   auto& renewed = std::get<access::Access>(access);
   if (renewed.user_id() != client.access.user_id()) {
     return refuse("the new token is for another user (sub): open a new connection for it");
@@ -129,10 +137,10 @@ const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {
   if (!client.opened) {
     const bool is_late =
         since_ms >= kHelloMs && !std::holds_alternative<access::Access>(access_with(client, std::nullopt));
-    return is_late ? "a token is required" : nullptr;
+    return is_late ? access::kTokenRequired : nullptr;
   }
   if (client.access.token != nullptr) return tokens_->refusal(*client.access.token, wall_s());
-  if (anonymous->none()) return "a token is required";
+  if (anonymous->none()) return access::kTokenRequired;
   // Its name has no characters of its own.
   if (client.access.rights == nullptr) return "the cluster has auth now: connect again";
   if (client.access.rights->patterns() != anonymous->patterns()) {
@@ -140,6 +148,13 @@ const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {
   }
   client.access.rights = anonymous;
   return nullptr;
+}
+
+Reply ClientProtocol::close_for(const char* reason) const {
+  Reply reply;
+  reply.close_code = kCloseUnauthorized;
+  reply.close_reason = coded_reason(reason, token_problem(reason));
+  return reply;
 }
 
 // ---- requests -------------------------------------------------------------------------------------------------------
@@ -151,7 +166,7 @@ std::optional<SendError> ClientProtocol::check(ClientState& client, const access
   }
   if (!valid_client_channel(channel)) return refusal(ErrorCode::bad_channel, wire::kChannelRule);
   if (access.may(right, channel)) return std::nullopt;
-  return refusal(ErrorCode::forbidden, denial(access, verb_of(right), channel));
+  return forbidden(access, verb_of(right), channel);
 }
 
 std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs what, std::uint32_t weight,

@@ -93,10 +93,8 @@ class ClientProtocol {
   /// After a change of settings, or when time has passed: takes over the rights of clients without a token. Returns the
   /// reason why the client may not use the node any more; null: it may. `since_ms`: how long it is connected.
   virtual const char* refresh(ClientState& client, MonotonicMs since_ms);
-  /// The code that closes a connection for this reason.
-  virtual std::uint16_t refusal_code(const char* /*reason*/) const {
-    return kCloseUnauthorized;
-  }
+  /// How a connection is closed for such a reason.
+  virtual Reply close_for(const char* reason) const;
 
   /// Called instead of on_message(), possibly before the end of the message has arrived.
   virtual Reply on_too_large(ClientState& /*client*/, const LongMessage& message, MonotonicMs /*now_ms*/) {
@@ -157,8 +155,7 @@ class ClientProtocol {
     if (auto refused = count(client, needed.counts_as, weight_of(request), now_ms)) return refused;
     if (auto refused = check(client, access, needed.right, request.channel)) return refused;
     if (const char* fault = needed.fault(request)) return SendError{0, std::nullopt, ErrorCode::bad_message, fault};
-    if (!apply_access(request, access))
-      return SendError{0, std::nullopt, ErrorCode::forbidden, denial(access, kRemovePermanently, request.channel)};
+    if (!apply_access(request, access)) return forbidden(access, kRemovePermanently, request.channel);
     request.conn = client.conn;
     set_author(request, client);
     Allowed<Kept> allowed(std::move(request));

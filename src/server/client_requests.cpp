@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "inkmesh/problem_codes.h"
 #include "model/removal_marks.h"
 #include "model/unproven_removals.h"
 
@@ -35,6 +36,16 @@ bool apply_access(DeleteChannel& deletion, const access::Access& access) {
 std::string denial(const access::Access& access, std::string_view what, std::string_view on) {
   const char* const with = access.token == nullptr ? " without a token" : " with this token";
   return std::string("the client may not ").append(what).append(" ").append(on).append(with);
+}
+
+ProblemCode denial_problem(const access::Access& access) {
+  return access.token == nullptr ? ProblemCode::right_needs_token : ProblemCode::right_missing;
+}
+
+SendError forbidden(const access::Access& access, std::string_view what, std::string_view on) {
+  SendError error{0, std::nullopt, ErrorCode::forbidden, denial(access, what, on)};
+  error.problem = denial_problem(access);
+  return error;
 }
 
 std::string_view verb_of(Right right) {

@@ -175,6 +175,10 @@ class Allowed {
 
 /// `the client may not write plan with this token`. `what`: write, for example.
 std::string denial(const access::Access& access, std::string_view what, std::string_view on);
+/// The code for that text.
+ProblemCode denial_problem(const access::Access& access);
+/// The error with both.
+SendError forbidden(const access::Access& access, std::string_view what, std::string_view on);
 /// The verb for the use of this right on a channel.
 std::string_view verb_of(Right right);
 

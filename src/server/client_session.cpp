@@ -157,7 +157,8 @@ void ClientSession::refresh_access(MonotonicMs now_ms) {
 }
 
 void ClientSession::refuse(const char* reason) {
-  close(protocol_.refusal_code(reason), reason);
+  Reply reply = protocol_.close_for(reason);
+  close(reply.close_code, std::move(reply.close_reason));
 }
 
 void ClientSession::check_again(MonotonicMs due_ms, MonotonicMs now_ms) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "inkmesh/problem_codes.h"
 #include "server/http_session.h"
 #include "server/limits.h"
 #include "server/shard.h"
@@ -154,7 +155,7 @@ void EventSession::check_deadlines(MonotonicMs now_ms) {
 
 /// A stream has no close frame to carry the reason.
 void EventSession::refuse(const char* reason) {
-  send_message(error_json(401, reason));
+  send_message(error_json(401, reason, name_of(token_problem(reason))));
   end_events();
 }
 

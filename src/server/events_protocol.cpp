@@ -10,7 +10,8 @@ namespace {
 const Endpoint kEventsEndpoint = {"", false, "", kCursorRequestBytesMax, nullptr};
 
 HttpResponse response_for(const SendError& error) {
-  return http_error(wire::http_status_of(error.code), error.message);
+  const int status = wire::http_status_of(error.code);
+  return error.problem ? http_refusal(status, *error.problem, error.message) : http_error(status, error.message);
 }
 
 }  // namespace

@@ -1,8 +1,5 @@
 #include "server/http.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
@@ -12,6 +9,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/ip_network.h"
 #include "base/json_writer.h"
 #include "base/query.h"
 #include "base/text.h"
@@ -27,29 +25,14 @@ bool is_base64(char c) {
   return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/';
 }
 
-constexpr std::size_t kMappedPrefixBytes = 12;
-
-IpAddress mapped(const in_addr& v4) {
-  IpAddress out{};
-  out[10] = out[11] = 0xFF;
-  std::memcpy(out.data() + kMappedPrefixBytes, &v4, sizeof v4);
-  return out;
-}
-
 bool is_mapped(const IpAddress& address) {
-  const IpAddress prefix = mapped(in_addr{});
-  return std::equal(prefix.begin(), prefix.begin() + kMappedPrefixBytes, address.begin());
+  static const IpNetwork all_of_ipv4 = *parse_network("0.0.0.0/0");
+  return all_of_ipv4.contains(address);
 }
 
 std::optional<IpAddress> parse_bare(std::string_view text) {
-  // inet_pton would stop at a zero byte.
-  if (text.size() >= INET6_ADDRSTRLEN || text.find('\0') != std::string_view::npos) return std::nullopt;
-  const std::string copy(text);
-  in_addr v4{};
-  if (inet_pton(AF_INET, copy.c_str(), &v4) == 1) return mapped(v4);
-  IpAddress v6{};
-  if (inet_pton(AF_INET6, copy.c_str(), v6.data()) == 1) return v6;
-  return std::nullopt;
+  const auto network = text.find('/') == std::string_view::npos ? parse_network(text) : std::nullopt;
+  return network ? std::optional(network->first) : std::nullopt;
 }
 
 /// `:80`, or nothing.
@@ -202,7 +185,7 @@ HttpResponse upgrade_required() {
 
 /// 401 asks for a token. With one, another answer would be the same.
 HttpResponse HttpRequest::denied(std::string_view what, std::string_view on) const {
-  return http_error(access.token == nullptr ? 401 : 403, denial(access, what, on));
+  return http_refusal(access.token == nullptr ? 401 : 403, denial_problem(access), denial(access, what, on));
 }
 
 HttpResponse HttpRequest::malformed(const char* fault) {

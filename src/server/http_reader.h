@@ -1,4 +1,4 @@
-// Reads the HTTP requests of a connection from its bytes, one after the other. No sockets. websocketpp parses their heads.
+// Reads the HTTP requests of a connection from its bytes, one after the other. No sockets. websocketpp parses only their first lines.
 #pragma once
 
 #include <cstddef>

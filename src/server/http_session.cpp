@@ -10,6 +10,7 @@
 #include <asio/post.hpp>
 
 #include "base/text.h"
+#include "inkmesh/problem_codes.h"
 #include "server/admission.h"
 #include "server/connection.h"
 #include "server/event_session.h"
@@ -185,7 +186,7 @@ void HttpSession::ask_node() {
   const access::TokenPtr& token = asked_.access.token;
   asked_.now_s = wall_s();
   if (token != nullptr && shard().tokens() != nullptr && shard().tokens()->is_revoked(*token, asked_.now_s))
-    return respond(http_error(401, access::kRevoked));
+    return respond(http_refusal(401, ProblemCode::token_revoked, access::kRevoked));
   set_phase(Phase::waiting);
   asked_.body = reader_.take_body();
   shard().throttle().charge(connection_.share(), asked_.body.size(), phase_since_ms_);

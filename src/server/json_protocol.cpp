@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "model/coded_reason.h"
 #include "server/client_protocol.h"
 #include "wire/client_codec.h"
 
@@ -19,7 +20,7 @@ Reply answer_refused(const SendError& error) {
   Reply reply = answer(error);
   if (error.code == ErrorCode::unauthorized) {
     reply.close_code = kCloseUnauthorized;
-    reply.close_reason = error.message;
+    reply.close_reason = coded_reason(error.message, error.problem);
   }
   return reply;
 }
@@ -30,13 +31,6 @@ class JsonProtocol : public ClientProtocol {
 
   Reply on_message(ClientState& client, std::string_view text, MonotonicMs now_ms) override {
     wire::ParsedRequest parsed = wire::parse_request(text);
-    // Releases up to 0.3.0 closed the connection for any such message, and clients may rely on that for those that are still refused.
-    if (const auto* const error = std::get_if<SendError>(&parsed); error != nullptr && text.size() > kFrameBytesMax) {
-      Reply reply;
-      reply.close_code = kCloseMessageTooBig;
-      reply.close_reason = error->message;
-      return reply;
-    }
     return std::visit([&](auto& request) { return handle(client, std::move(request), now_ms); }, parsed);
   }
 

@@ -1,6 +1,6 @@
 // What a row of the table of routes can say, and how a request finds its row. wiring/routes.cpp has the table.
 //
-// The server checks a request's head against its row (connection_http.cpp). On the loop's thread, dispatch() then checks method and right,
+// The server checks a request's head against its row (admission.cpp). On the loop's thread, dispatch() then checks method and right,
 // and calls the handler.
 #pragma once
 

@@ -29,7 +29,7 @@ bool is_from_other_site(const SignInCaller& caller) {
   return sites.empty() ? !caller.is_from_own_page : sites != std::vector<std::string_view>{"same-origin"};
 }
 
-/// As web/common/address.js reads it.
+/// As web/pages/common/address.js reads it.
 bool wants_to_stay(std::string_view target) {
   for (std::string_view query = target.substr(std::min(target.find('?'), target.size() - 1) + 1); !query.empty();) {
     const QueryParameter parameter = take_parameter(query);

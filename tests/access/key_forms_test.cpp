@@ -166,23 +166,15 @@ Forms public_forms(const Pair& pair) {
                 {"Keycloak's realm", R"({"realm":"a","public_key":")" + base64(der) + R"(","tokens-not-before":0})"},
                 {"base64url", base64url(der)},
                 {"base64 in UTF-16", utf16(base64(der) + "\r\n")},
-                {"variable", "PUBLIC_KEY='" + base64(der) + "'\n"},
-                {"title", "Public key\n" + base64(der)},
-                {"a dash is missing", pair.public_pem().substr(1)},
-                {"hex", hex(der)},
-                {"SAML", "<X509Certificate>" + base64(pair.certificate_der()) + "</X509Certificate>"},
                 {"JWK", pair.jwk()},
                 {"JWKS", kMark + R"({"keys":[)" + pair.jwk(R"(,"use":"sig")") + "]}\r\n"},
                 {"JWKS in a string", '"' + replaced(R"({"keys":[)" + pair.jwk() + "]}", "\"", "\\\"") + '"'},
                 {"base64 of JWK", base64(pair.jwk())},
-                {"only x5c", R"({"kty":"RSA","x5c":[")" + base64(pair.certificate_der()) + R"("]})"},
                 {"Firebase", R"({"a1":)" + in_quotes(pair.certificate_pem()) + "}"}});
   if (pair.is_rsa) {
     const std::string pkcs1 = der.substr(24);  // behind the algorithm and the head of the bit string
     forms["PKCS#1"] = "-----BEGIN RSA PUBLIC KEY-----\n" + base64(pkcs1) + "\n-----END RSA PUBLIC KEY-----\n";
     forms["base64 of PKCS#1"] = base64(pkcs1);
-  } else {
-    forms["point"] = hex(der.substr(der.size() - 65));
   }
   return forms;
 }
@@ -249,25 +241,45 @@ TEST_F(KeyForms, APublicKeyIsTakenInEachFormAndIsNeverASecret) {
   }
 }
 
+TEST_F(KeyForms, APublicKeyInAnotherFormIsRefusedAndIsNoSecret) {
+  for (const Pair* pair : {&rsa(), &ec}) {
+    const std::string der = pair->public_der();
+    const std::string bare = pair->is_rsa ? der.substr(24) : der.substr(der.size() - 65);  // PKCS#1, or the point
+    for (const std::string& form : {"PUBLIC_KEY='" + base64(der) + "'\n", "KEY=" + base64(bare),
+                                    "Public key\n" + replaced(base64(pair->is_rsa ? bare : der), ".{64}", "$&\n"),
+                                    "Public key\n" + base64(der), pair->public_pem().substr(1), hex(der), hex(bare),
+                                    "<X509Certificate>" + base64(pair->certificate_der()) + "</X509Certificate>"}) {
+      EXPECT_THAT(verdict(pair->algorithm(), form), HasSubstr("neither a key nor a certificate")) << form;
+      for (const std::string& saved : {form, utf16(form), base64(form)}) {
+        EXPECT_THAT(verdict(TokenAlgorithm::hs256, saved), HasSubstr("a public key is no secret")) << form;
+        EXPECT_THAT(outcome([&] { signing_key(saved); }), HasSubstr("expected a secret or a private key")) << form;
+      }
+    }
+  }
+}
+
 TEST_F(KeyForms, APublicKeyThatCannotBeUsedIsNamedAndIsNoSecret) {
+  const std::string other = "neither a key nor a certificate in PEM, DER or valid JSON";
   const std::string ssh = "AAAAB3NzaC1yc2EAAAADAQABAAABAQC7vbqajDhA";
   const std::string jwks = R"({"keys":[)" + rsa().jwk() + "]}";
   const Pair small(EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", std::size_t{1024}));
   const std::vector<std::pair<std::string, std::string>> cases = {
-      {"ssh-rsa " + ssh + " ann@host\n", "ssh-keygen -e -m PKCS8"},
-      {"---- BEGIN SSH2 PUBLIC KEY ----\n" + ssh + "\n---- END SSH2 PUBLIC KEY ----\n", "ssh-keygen -i"},
-      {"<RSAKeyValue><Modulus>" + rsa().number("n") + "</Modulus></RSAKeyValue>", "XML of .NET"},
-      {"key: \"" + NodeKey::generate().public_text() + "\"\n", "public key of a node"},
-      {base64(rsa().public_der()).substr(0, 101), "cut off"},
+      {"ssh-rsa " + ssh + " ann@host\n", other},
+      {"---- BEGIN SSH2 PUBLIC KEY ----\n" + ssh + "\n---- END SSH2 PUBLIC KEY ----\n", other},
+      {"<RSAKeyValue><Modulus>" + rsa().number("n") + "</Modulus></RSAKeyValue>", other},
+      {"key: \"" + NodeKey::generate().public_text() + "\"\n", other},
+      {base64(rsa().public_der()).substr(0, 101), other},
       {rsa().public_pem().substr(0, 200), "cut off"},
-      {"Public-Key: (2048 bit)\nModulus:\n    00:bb:bd:ba:9a:8c:38:40\n", "without -text"},
-      {R"({"a": )" + in_quotes(rsa().certificate_pem()) + ",}", "not valid JSON"},
-      {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key with a field that is missing"},
-      {jwks.substr(0, 200), "not valid JSON"},
-      {replaced(jwks, "\"", "'"), "not valid JSON"},
+      {"Public-Key: (2048 bit)\nModulus:\n    00:bb:bd:ba:9a:8c:38:40\n", other},
+      {R"({"a": )" + in_quotes(rsa().certificate_pem()) + ",}", other},
+      {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key that"},
+      {jwks.substr(0, 200), other},
+      {replaced(jwks, "kty", "type"), other},
+      {replaced(ec.jwk(), "kty", "type"), other},
+      {replaced(jwks, "\"", "'"), other},
       {replaced(jwks, "\"e\"", "\"f\""), "field that is missing"},
       {R"({"kty":"OKP","crv":"Ed25519","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"})", "neither RSA nor EC"},
-      {R"({"issuer":"https://id.example.org","jwks_uri":"https://id.example.org/certs"})", "jwks_uri names"},
+      {R"({"issuer":"https://id.example.org","jwks_uri":"https://id.example.org/certs"})", other},
       {rsa().jwk(R"(,"alg":"PS256")"), "RSA key for PS256"},
       {small.jwk(), "found a 1024-bit RSA key"},
       {base64(curve("P-384").public_der()), "found a 384-bit EC key"},
@@ -361,7 +373,7 @@ TEST_F(KeyForms, ASetIsReadAsItsProducerWritesIt) {
 TEST_F(KeyForms, NeitherAnIssuerNorAKeyInACommentSignsTokens) {
   const Pair other = curve();
   const std::string x5c =
-      R"({"kty":"EC","x5c":[")" + base64(ec.certificate_der()) + R"(",")" + base64(other.certificate_der()) + R"("]})";
+      ec.jwk(R"(,"x5c":[")" + base64(ec.certificate_der()) + R"(",")" + base64(other.certificate_der()) + R"("])");
   for (const std::string& contents :
        {ec.certificate_pem() + other.certificate_pem(), other.certificate_pem() + ec.public_pem(), x5c,
         "# " + replaced(other.public_pem(), "\n", " ") + "\n" + ec.public_pem()}) {
@@ -382,10 +394,12 @@ TEST_F(KeyForms, APrivateKeySignsInEachFormAndIsNotForNodes) {
       const std::string token = sign_token(kClaims, signing_key(form).signature, "");
       EXPECT_EQ(verdict(pair->algorithm(), pair->public_pem(), token), "accepted") << name;
       EXPECT_THAT(verdict(pair->algorithm(), form), HasSubstr("must not have the private one")) << name;
+      EXPECT_THAT(verdict(TokenAlgorithm::hs256, form), HasSubstr("expected a secret")) << name;
     }
   }
   EXPECT_EQ(signing_key(ec.private_jwk()).id, "own");
-  EXPECT_THAT(outcome([&] { signing_key(ec.private_pem(EVP_aes_128_cbc())); }), HasSubstr("with a password"));
+  EXPECT_THAT(outcome([&] { signing_key(ec.private_pem(EVP_aes_128_cbc())); }),
+              HasSubstr("BEGIN ENCRYPTED PRIVATE KEY"));
 }
 
 TEST_F(KeyForms, SecretsOfEarlierReleasesKeepTheirBytes) {
@@ -399,8 +413,7 @@ TEST_F(KeyForms, SecretsOfEarlierReleasesKeepTheirBytes) {
                                       "MII" + text + text,
                                       "ed25519:" + base64(text + text),
                                       base64(rsa().private_der()),
-                                      base64(rsa().private_der()).substr(0, 64),
-                                      ec.private_jwk()};
+                                      base64(rsa().private_der()).substr(0, 64)};
   for (int n = 0; n < 20; ++n) {
     std::string bytes(48, '\0');
     RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
@@ -422,7 +435,7 @@ TEST_F(KeyForms, ASecretAlsoCountsWithoutWhatAShellHasAdded) {
   }
   const std::string weak = "sixteen letters!";
   EXPECT_THAT(verdict(TokenAlgorithm::hs256, utf16(weak), sign_token(kClaims, SignatureKey(weak), "")),
-              HasSubstr("does not fit"));
+              HasSubstr("at least 32 bytes"));
 }
 
 TEST_F(KeyForms, MistakesAroundATokenAreNamed) {
@@ -467,11 +480,12 @@ TEST_F(KeyForms, TlsNamesWhatItFindsInsteadOfItsFiles) {
     X509_REQ_free(made);
   });
   EXPECT_THAT(tls_verdict(key, certificate), HasSubstr("found a private key"));
-  EXPECT_THAT(tls_verdict(archive, archive), HasSubstr("openssl pkcs12"));
-  EXPECT_THAT(tls_verdict(request, key), HasSubstr("a certificate request"));
+  EXPECT_THAT(tls_verdict(archive, archive), HasSubstr("such as PKCS#12"));
+  EXPECT_THAT(outcome([&] { signing_key(archive); }), HasSubstr("such as PKCS#12"));
+  EXPECT_THAT(tls_verdict(request, key), HasSubstr("BEGIN CERTIFICATE REQUEST"));
   EXPECT_THAT(tls_verdict(certificate + certificate.substr(0, 100), key), HasSubstr("cut off"));
   EXPECT_THAT(tls_verdict(rsa().certificate_pem() + certificate, key), HasSubstr("own certificate first"));
-  EXPECT_THAT(tls_verdict(certificate, ec.private_pem(EVP_aes_128_cbc())), HasSubstr("with a password"));
+  EXPECT_THAT(tls_verdict(certificate, ec.private_pem(EVP_aes_128_cbc())), HasSubstr("BEGIN ENCRYPTED PRIVATE KEY"));
 }
 
 TEST_F(KeyForms, EachAuthorityOfABundleCountsUnlessItIsRejected) {
@@ -547,10 +561,10 @@ TEST_F(KeyForms, ANodeTakesItsKeyInEachForm) {
   for (const auto& [name, form] : as_saved(pem))
     EXPECT_EQ(NodeKey::load(file(form)).public_text(), key.public_text()) << name;
   const auto why = [this](const std::string& contents) { return outcome([&] { NodeKey::load(file(contents)); }); };
-  EXPECT_THAT(why(key.public_text()), HasSubstr("found the public key of a node"));
+  EXPECT_THAT(why(key.public_text()), HasSubstr("expected a private key as inkmesh keygen writes it"));
   EXPECT_THAT(why(ec.private_pem()), HasSubstr("found a 256-bit EC key"));
   EXPECT_THAT(why("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEA\n-----END OPENSSH PRIVATE KEY-----\n"),
-              HasSubstr("format of SSH"));
+              HasSubstr("BEGIN OPENSSH PRIVATE KEY"));
 }
 
 }  // namespace

@@ -285,8 +285,13 @@ TEST_F(TokenTest, KeysThatDoNotSuitAreRefused) {
     return std::string("accepted");
   };
   write("short", "secret");
+  std::string wide = "\xff\xfe";
+  for (const char letter : std::string("sixteen letters!"))
+    wide += {letter, '\0'};
+  write("short_utf16", wide);
   write("private", rsa_);
   EXPECT_NE(why("short", TokenAlgorithm::hs256).find("at least 32 bytes"), std::string::npos);
+  EXPECT_NE(why("short_utf16", TokenAlgorithm::hs256).find("at least 32 bytes"), std::string::npos);
   EXPECT_NE(why("rsa", TokenAlgorithm::hs256).find("for RS256"), std::string::npos);
   EXPECT_NE(why("private", TokenAlgorithm::rs256).find("expected a public key"), std::string::npos);
   EXPECT_NE(why("missing", TokenAlgorithm::hs256).find("No such file"), std::string::npos);

@@ -85,10 +85,11 @@ TEST(ConfigDocuments, WrongRulesAreReportedWithTheirPlace) {
   EXPECT_EQ(mistakes_in(with_rules({"{rooms: a, keepDeleted: true}"})),
             "cluster.yaml:7: documents[0].keepDeleted: unknown key; did you mean \"keep_deleted\"?");
   for (const std::string& rooms :
-       std::vector<std::string>{"\"\"", "[a, b]", "\"*/a\"", "a**", "a\xff", std::string(1001, 'a')}) {
+       std::vector<std::string>{"\"\"", "[a, b]", "\"*/a\"", "a**", std::string(1001, 'a')}) {
     EXPECT_THAT(mistakes_in(with_rules({"{rooms: " + rooms + "}"})),
                 StartsWith("cluster.yaml:7: documents[0].rooms: expected a room name of 1 to 1000 bytes, or a prefix"));
   }
+  EXPECT_THAT(mistakes_in(with_rules({"{rooms: a\xff}"})), StartsWith("cluster.yaml:7: not text in UTF-8"));
   std::string many = with_rules({});
   for (int i = 0; i < 1001; ++i)
     many += "  - {rooms: r" + std::to_string(i) + "}\n";

@@ -40,10 +40,10 @@ TEST(ConfigForms, EncodingsLineEndsAndEmptyDocumentsChangeNothing) {
   const std::string text = kOneNode + "auth: {audience: ü😀}\norigins: [null]\n";
   const std::u16string wide =
       std::u16string(kOneNode.begin(), kOneNode.end()) + u"auth: {audience: ü😀}\norigins: [null]\n";
-  for (const std::string& form :
-       {"\xEF\xBB\xBF" + text, with_line_ends(text, "\r\n"), with_line_ends(text, "\r"),
-        bytes_of(u"\uFEFF" + wide, false), bytes_of(u"\uFEFF" + wide, true), bytes_of(wide, false),
-        "---\n# made by a template\n---\n" + text + "---\n", "%YAML 1.1\n---\n" + text + "...\n"}) {
+  for (const std::string& form : {"\xEF\xBB\xBF" + text, with_line_ends(text, "\r\n"), with_line_ends(text, "\r"),
+                                  bytes_of(u"\uFEFF" + wide, false), bytes_of(u"\uFEFF" + wide, true),
+                                  bytes_of(wide, false), "---\n# made by a template\n---\n" + text + "---\n",
+                                  "%YAML 1.1\n---\n" + text + "...\n", "# Windows-1252: \xFC\n" + text}) {
     EXPECT_EQ(to_yaml(parse(form)), to_yaml(parse(text))) << form;
   }
 }
@@ -64,25 +64,28 @@ TEST(ConfigForms, BooleansAndWordsMayHaveAnyCase) {
 }
 
 TEST(ConfigForms, TheCharacterThatBreaksALineIsNamed) {
-  const Cases cases = {
-      {"storage:\n\tpath: a\n", ":7: not YAML: this line is indented with a tab"},
-      {"storage:\n  \tpath: a\n", ":7: not YAML: this line is indented with a tab"},
-      {"\t- id: ws2\n", ":6: not YAML: this line is indented with a tab"},
-      {"\u00A0\u00A0- id: ws2\n    zone: a\n", ":6: not YAML: this line has a no-break space"},
-      {"ack:\u00A01\n", "This line has a no-break space (U+00A0)"},
-      {"ack:\u00A01\nreplicas: 1\n", ":6: not YAML: this line has a no-break space"},
-      {"ack：1\n", "This line has a wide colon"},
-      {"storage:\n  path: data\u200B\n", "This line has an invisible character (U+200B)"},
-      {"auth:\n  audience: “app”\n", "This line has a typographic quote"},
-      {"<<<<<<< HEAD\nack: 1\n=======\nack: 2\n>>>>>>> b\n", ":6: not YAML: this line is the marker of a merge"},
-      {"storage:\n  path: \"data\nack: 1\n", ":7: not YAML: the quote in this line is never closed"},
-      {"storage: {path: data/{node}}\n", "Put a value in quotes"},
-      {"    admin: [::1]:9090\n", "Put a value in quotes"},
-      {"origins: [*]\n", "Put a value in quotes"},
-      {"key_file: \"C:\\data\"\n", "backslash"},
-      {std::string(3, '\0'), "zero byte"},
-      {"key_file: !env KEY\n", ":6: tags such as !env"},
-      {"keep: [&a {channels: a, days: 3}, {<<: *a}]\n", "merge keys are not supported"}};
+  const Cases cases = {{"storage:\n\tpath: a\n", "Line 7 has a tab"},
+                       {"storage:\n  \tpath: a\n", "Line 7 has a tab"},
+                       {"\t- id: ws2\n", "Line 6 has a tab"},
+                       {"\u00A0\u00A0- id: ws2\n    zone: a\n", "Line 6 has the character NO-BREAK SPACE"},
+                       {"ack:\u00A01\n", "Line 6 has the character NO-BREAK SPACE"},
+                       {"ack:\u00A01\nreplicas: 1\n", "Line 6 has the character NO-BREAK SPACE"},
+                       {"ack：1\n", "Line 6 has the character FULLWIDTH COLON"},
+                       {"storage:\n  path: data\u200B\n", "Line 7 has the character ZERO WIDTH SPACE"},
+                       {"auth:\n  audience: “app”\n", "Line 7 has the character LEFT DOUBLE QUOTATION MARK"},
+                       {"auth:\n  audience: «app»\n", ":7: expected plain text or straight quotes"},
+                       {"auth:\n  audience: b\xFC"
+                        "cher\n",
+                        ":7: not text in UTF-8 or UTF-16"},
+                       {"<<<<<<< HEAD\nack: 1\n=======\nack: 2\n>>>>>>> b\n", "not YAML: "},
+                       {"storage:\n  path: \"data\nack: 1\n", ":7: not YAML: the quote in this line is never closed"},
+                       {"storage: {path: data/{node}}\n", ":6: not YAML: "},
+                       {"    admin: [::1]:9090\n", ":6: not YAML: "},
+                       {"origins: [*]\n", ":6: not YAML: "},
+                       {"key_file: \"C:\\data\"\n", ":6: not YAML: unknown escape character"},
+                       {std::string(3, '\0'), ":6: not text in UTF-8 or UTF-16"},
+                       {"key_file: !env KEY\n", ":6: tags such as !env"},
+                       {"keep: [&a {channels: a, days: 3}, {<<: *a}]\n", "merge keys are not supported"}};
   for (const auto& [lines, cause] : cases)
     EXPECT_THAT(mistakes_in(kOneNode + lines), HasSubstr(cause));
 }

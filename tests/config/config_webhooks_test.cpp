@@ -63,7 +63,7 @@ TEST(ConfigWebhooks, MistakesAreExplainedAndRepeatNoSecret) {
   for (const auto& [file, told] : {
            std::pair(with_hook("https://me:hush@example.org/"), "it has a user or a password"),
            {with_hook("ftp://example.org/hush"), "neither https:// nor http://"},
-           {with_hook("https://me:hush/x@example.org/"), "its host or port"},
+           {with_hook("https://me:hush/x@example.org/"), "a user or a password"},
            {with_hook("https://0.0.0.0/hush"), "its host or port"},
            {with_hook("https:///hush"), "its host or port"},
            {with_hook(good + "hush#a"), "percent-encoded"},

@@ -267,7 +267,7 @@ TEST_F(TokenProtocolTest, ATokenGivesRightsOnChannels) {
 
 TEST_F(TokenProtocolTest, ABadTokenEndsTheConnection) {
   EXPECT_TRUE(has(hello("a.b.c"), R"("code":"unauthorized")"));
-  EXPECT_EQ(unauthorized, "this is no JSON Web Token");
+  EXPECT_EQ(unauthorized, "this is no JSON Web Token [token_invalid]");
   EXPECT_TRUE(control.empty());
 }
 

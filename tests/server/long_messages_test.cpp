@@ -222,7 +222,7 @@ TEST_F(LongMessages, AConnectionWithoutATokenIsCheckedEveryFewSeconds) {
   std::this_thread::sleep_for(kGlance);
   EXPECT_EQ(ask(one, "x"), "1");
   advance_clock(Millis(5'000));
-  EXPECT_EQ(next(one), "4401 no token");
+  EXPECT_EQ(next(one), "4401 no token [token_invalid]");
 }
 
 TEST_F(LongMessages, CloseReasonsAreCutBetweenCharacters) {
@@ -233,6 +233,9 @@ TEST_F(LongMessages, CloseReasonsAreCutBetweenCharacters) {
   EXPECT_EQ(close_reason_of(name), name.substr(0, 123));
   EXPECT_EQ(close_reason_of("ab" + name), "ab" + name.substr(0, 120));
   EXPECT_EQ(close_reason_of("a\xFF" + character.substr(0, 2)), "a???");
+  EXPECT_EQ(close_reason_of(name + " [drawing_full 1024]"), name.substr(0, 102) + " [drawing_full 1024]");
+  for (const std::string& other : {" [" + name + "]", " [drawing_full " + name + "]", std::string(" []")})
+    EXPECT_EQ(close_reason_of(name + other), name.substr(0, 123)) << "no code";
   start();
   RawClient one = connect();
   server->close(std::stoull(ask(one, "conn")), kCloseForbidden, "a" + name);

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/hex.h"
 #include "base/journal.h"
 #include "base/json_writer.h"
 #include "base/mutex.h"
@@ -163,15 +164,12 @@ std::string timestamp(std::size_t digits) {
 
 /// Control characters are escaped: a client's text must not add lines to the log.
 void append_escaped(std::string& line, std::string_view text) {
-  constexpr std::string_view kHex = "0123456789abcdef";
   while (!text.empty()) {
     const char32_t character = take_character(text);
     if (character >= 0x20 && character != 0x7f) {
       append_printable(line, character);
     } else {
-      line += "\\x";
-      line += kHex[character >> 4U];
-      line += kHex[character & 15U];
+      line += "\\x" + hex_of(character, 2);
     }
   }
 }

@@ -2,20 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <sstream>
 #include <string_view>
 
-#include "base/text.h"
-
 namespace inkmesh::node {
 namespace {
-
-/// Two figures make the name of a file. Each is its value plus 1, or 0 if it is missing.
-constexpr std::size_t kFigureDigits = kFileNameBytes / 2;
-
-/// A result is this and two decimal digits.
-const std::string kResultPrefix(kFileNameBytes - 2, 'f');
 
 /// In the order of NightlyResult.
 constexpr std::array<NightlyMeaning, 13> kNightlyMeanings{{
@@ -34,22 +25,6 @@ constexpr std::array<NightlyMeaning, 13> kNightlyMeanings{{
     {"other", "of a cause that this release does not know"},
 }};
 
-std::string encode_result(NightlyResult result) {
-  return kResultPrefix + std::to_string(100 + static_cast<unsigned>(result)).substr(1);
-}
-
-std::string encode_figure(std::optional<std::uint64_t> figure) {
-  const std::string digits = std::to_string(figure ? *figure + 1 : 0);
-  return std::string(kFigureDigits - digits.size(), '0') + digits;
-}
-
-std::optional<std::uint64_t> decode_figure(std::string_view digits) {
-  std::uint64_t number = 0;
-  const char* const end = digits.data() + digits.size();
-  if (std::from_chars(digits.data(), end, number).ptr != end || number == 0 || number > kNumberMax) return std::nullopt;
-  return number - 1;
-}
-
 }  // namespace
 
 const NightlyMeaning& meaning_of(NightlyResult result) {
@@ -61,36 +36,12 @@ std::string_view nightly_failure(std::string_view name) {
   return std::find_if(kNightlyMeanings.begin(), kNightlyMeanings.end() - 1, has_name)->failure;
 }
 
-Question question_with(const BackupNotice& notice) {
-  const std::string name = notice.result == NightlyResult::none
-                               ? encode_figure(notice.age_s) + encode_figure(notice.warn_after_s)
-                               : encode_result(notice.result);
-  StrokesWanted wanted;
-  wanted.items.push_back({file_channel(kDeletionsChannel, name)});
-  return wanted;
-}
-
-std::optional<BackupNotice> backup_notice_in(const Question& question) {
-  const auto* const wanted = std::get_if<StrokesWanted>(&question);
-  if (wanted == nullptr || wanted->items.size() != 1) return std::nullopt;
-  const std::string_view channel = wanted->items.front().channel;
-  if (drawing_of(channel) != kDeletionsChannel || channel.size() != kDeletionsChannel.size() + 1 + kFileNameBytes)
-    return std::nullopt;
-  const std::string_view figures = channel.substr(kDeletionsChannel.size() + 1);
-  if (starts_with(figures, kResultPrefix)) {
-    std::uint8_t number = 0;
-    std::from_chars(figures.data() + kResultPrefix.size(), figures.data() + figures.size(), number);
-    return BackupNotice{{}, {}, static_cast<NightlyResult>(number)};
-  }
-  return BackupNotice{decode_figure(figures.substr(0, kFigureDigits)), decode_figure(figures.substr(kFigureDigits))};
-}
-
 BackupRecord BackupRecord::decode(const std::string& text) {
   BackupRecord record;
   std::istringstream fields(text);
   if (!(fields >> record.time_s >> record.warn_after_s >> record.cluster_id)) return {};
   unsigned nightly = 0;
-  fields >> record.before_loss_s >> record.nightly_s >> nightly;  // release 0.5.0 neither writes nor reads these
+  fields >> record.before_loss_s >> record.nightly_s >> nightly;  // optional
   record.nightly = static_cast<NightlyResult>(nightly);
   return record;
 }

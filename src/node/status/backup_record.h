@@ -1,34 +1,14 @@
-// What a node knows of the cluster's backups, and how `inkmesh backup` tells it.
-//
-// A notice travels as a request for the strokes of a channel that cannot exist, whose name holds the figures. So it reaches every node
-// through any address.
+// What a node knows of the cluster's backups. `inkmesh backup` tells it with a BackupNotice.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "inkmesh/backup.h"
 #include "inkmesh/effect.h"
-#include "inkmesh/survey.h"
 
 namespace inkmesh::node {
-
-/// How a run of the nightly backup has ended. Nodes store the numbers, so new values go at the end.
-enum class NightlyResult : std::uint8_t {
-  none,
-  saved,
-  saved_locally,
-  wrong_settings,
-  not_mounted,
-  not_copied,
-  no_repository,
-  other_repository,
-  wrong_password,
-  not_saved,
-  not_expired,
-  saved_with_added_password,
-};
 
 struct NightlyMeaning {
   std::string_view name;     ///< as /status has it
@@ -38,19 +18,6 @@ struct NightlyMeaning {
 const NightlyMeaning& meaning_of(NightlyResult result);
 /// NightlyMeaning::failure for this name.
 std::string_view nightly_failure(std::string_view name);
-
-/// Figures that are missing stay as they are.
-struct BackupNotice {
-  /// Since the start of a complete run. It is no date, because the backup's machine has another clock.
-  std::optional<std::uint64_t> age_s = {};
-  std::optional<std::uint64_t> warn_after_s = {};
-  /// A notice with a result has no figures. Release 0.5.0 ignores it.
-  NightlyResult result = NightlyResult::none;
-};
-
-Question question_with(const BackupNotice& notice);
-/// Nothing for any other question.
-std::optional<BackupNotice> backup_notice_in(const Question& question);
 
 /// One meta entry of the store.
 struct BackupRecord {

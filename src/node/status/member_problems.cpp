@@ -66,7 +66,7 @@ std::optional<Problem> list_change_problem(const ClusterConfig& config, const Co
           "The node list changes once " + others +
               " can take part. Until then the old list is in force. "
               "Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
-              "must run, and those of an older release need an upgrade. "
+              "must run. "
               "If a node is permanently lost, remove its entry in the same file." +
               (change.leaves ? " If the file also adds nodes, put " + self + " back, and remove it in a second change."
                              : "")};

@@ -292,9 +292,8 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   }
   if (peer.other_version == wire::kMeshVersion) {
     out.push_back({ProblemCode::peer_outdated,
-                   peer.id + " runs release 0.4.0 or earlier, which cannot share a cluster with the release of " +
-                       core.self + ". They exchange no strokes until you upgrade " + peer.id +
-                       " to 0.5.0 or later. A rolling upgrade must pass through 0.5.0.",
+                   peer.id + " runs a release that is too old to share a cluster with " + core.self +
+                       ". They exchange no strokes until you upgrade " + peer.id + ".",
                    peer.id});
   } else if (peer.other_version != 0) {
     const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});

@@ -401,7 +401,7 @@ std::string verify_json(const Snapshot& now) {
 
 std::string nodes_json(const ClusterConfig& config, const CoreStatus& core) {
   JsonWriter json;
-  json.begin_object().member("node", core.self).member("epoch", core.epoch);
+  json.begin_object().member("node", core.self).member("epoch", core.epoch).member("cluster_id", core.cluster_id);
   add_nodes(json, config);
   return json.end_object().take();
 }

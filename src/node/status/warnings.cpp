@@ -185,8 +185,8 @@ void add_unlisted_losses(const CoreStatus& core, Warnings& out) {
   out.push_back({ProblemCode::losses_unlisted,
                  "Further drawings have lost up to " + counted(core.lost_unlisted, "stroke") + ", but " + core.self +
                      " no longer knows which, because it remembers only 1,000 drawings with losses. inkmesh restore "
-                     "names those that a backup has: see 'Damaged disks' in docs/operating/monitoring.md. This problem "
-                     "ends after 30 days."});
+                     "brings back those that a backup has: see 'Damaged disks' in docs/operating/monitoring.md. This "
+                     "problem ends when all are back, or after 30 days."});
 }
 
 void add_lost(const Snapshot& now, Warnings& out) {
@@ -201,11 +201,15 @@ void add_lost(const Snapshot& now, Warnings& out) {
   drawings.resize(drawings.size() - others);
   std::sort(drawings.begin(), drawings.end());
   if (others != 0) drawings.push_back("and " + std::to_string(others) + " more in lost_strokes of /status");
+  const bool is_all =
+      now.core.lost_unlisted == 0 && now.core.damaged_records == 0 && !now.has_unlisted_damage && !now.core.disk_loss;
   out.push_back(
       {ProblemCode::strokes_lost,
        "Strokes of these drawings are lost: " + joined(drawings) +
            ". They were damaged on the disk, and no node has a copy. The numbers include strokes that were already "
-           "erased, if their record was damaged. All other strokes are there. A Yjs document "
+           "erased, if their record was damaged. " +
+           (is_all ? "All other strokes are there. " : "") +
+           "A Yjs document "
            "also lacks the text that builds on a lost edit. If you "
            "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
            "backup, read 'Damaged disks' in docs/operating/monitoring.md. This problem ends when a "

@@ -9,14 +9,10 @@ namespace {
 /// A reminder can be lost, or reach a node that has no cluster id yet.
 constexpr MonotonicMs kRemindAgainMs = 60'000;
 
-/// A notice with its item twice, which 0.5.0 takes for an ordinary request. It would let a notice overwrite its newer record.
 SurveyQuestion reminder_of(const BackupRecord& record, std::uint64_t now_s) {
   BackupNotice notice{std::nullopt, record.warn_after_s};
   if (record.time_s != 0) notice.age_s = now_s - std::min(now_s, record.time_s);
-  const StrokesWanted::Item item = std::get<StrokesWanted>(question_with(notice)).items.front();
-  StrokesWanted wanted;
-  wanted.items = {item, item};
-  return {0, std::move(wanted)};
+  return {0, notice};
 }
 
 }  // namespace
@@ -36,11 +32,9 @@ std::vector<RelayToPeer> BackupReminders::due(const BackupRecord& own, const Cor
 }
 
 std::optional<BackupNotice> BackupReminders::notice_in(const Question& question, const BackupRecord& own) {
-  const auto* const wanted = std::get_if<StrokesWanted>(&question);
-  if (wanted == nullptr || wanted->items.size() != 2 || own.time_s != 0 || own.warn_after_s != 0) return std::nullopt;
-  StrokesWanted first;
-  first.items = {wanted->items.front()};
-  return backup_notice_in(first);
+  const auto* const notice = std::get_if<BackupNotice>(&question);
+  if (notice == nullptr || own.time_s != 0 || own.warn_after_s != 0) return std::nullopt;
+  return *notice;
 }
 
 }  // namespace inkmesh::node

@@ -5,6 +5,7 @@
 
 #include "base/close_codes.h"
 #include "base/size_text.h"
+#include "inkmesh/problem_codes.h"
 
 namespace inkmesh::node {
 namespace {
@@ -61,7 +62,7 @@ Document::~Document() {
 }
 
 Rejection Document::deleted() {
-  return {kCloseGone, "the document was deleted"};
+  return {kCloseGone, "the document was deleted", 0, ProblemCode::document_deleted};
 }
 
 void Document::subscribe() {

@@ -7,6 +7,7 @@
 
 #include "base/close_codes.h"
 #include "base/websocket_frame.h"
+#include "model/coded_reason.h"
 #include "services/documents/document_framing.h"
 
 namespace inkmesh::node {
@@ -61,7 +62,8 @@ void DocumentClients::close(DocumentClient& client, const Rejection& rejection) 
   if (client.dialect == Dialect::request) {
     context_.output.answers.push_back({client.conn, rejection});
   } else {
-    context_.output.closes.push_back({client.conn, rejection.code, rejection.reason});
+    context_.output.closes.push_back(
+        {client.conn, rejection.code, coded_reason(rejection.reason, rejection.problem, rejection.size_limit)});
   }
 }
 

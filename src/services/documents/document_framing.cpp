@@ -4,6 +4,7 @@
 
 #include "base/close_codes.h"
 #include "base/json_writer.h"
+#include "model/coded_reason.h"
 #include "services/yjs/lib0.h"
 #include "services/yjs/messages.h"
 
@@ -27,7 +28,7 @@ class MessageEncoder {
   /// back helps.
   Framed operator()(const told::Rejected& rejected) const {
     if (!is_hocuspocus_ || rejected.code == kCloseTryAgainLater) return rejected;
-    return plain(yjs::Denied{rejected.reason});
+    return plain(yjs::Denied{coded_reason(rejected.reason, rejected.problem)});
   }
   Framed operator()(const told::StateWanted& wanted) const {
     return with_body(yjs::SyncStep1{}, wanted.vector);

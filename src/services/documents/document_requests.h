@@ -12,6 +12,7 @@
 #include <utility>
 #include <variant>
 
+#include "inkmesh/problem.h"
 #include "inkmesh/types.h"
 #include "services/yjs/awareness.h"
 #include "services/yjs/clocks.h"
@@ -46,6 +47,7 @@ struct Rejection {
   std::uint16_t code = 0;        ///< of base/close_codes.h. From 4400 to 4499, the same attempt would fail again
   std::string reason;            ///< for developers
   std::uint64_t size_limit = 0;  ///< see SendError::limit
+  std::optional<ProblemCode> problem = {};
 };
 
 /// The beginning of each request.

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/close_codes.h"
+#include "inkmesh/problem_codes.h"
 #include "model/publish_rate.h"
 #include "services/yjs/combine.h"
 #include "services/yjs/stroke_data.h"
@@ -215,8 +216,10 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const char* const remedy = error.code == ErrorCode::storage_full && error.limit == 0
                                  ? ": see storage.map_size and the free space on its disk"
                                  : "";
-  const Outcome failed{batch->first.author->person, batch->ticket,
-                       Rejection{kCloseTryAgainLater, error.message + remedy, error.limit}};
+  Rejection rejection{kCloseTryAgainLater, error.message + remedy, error.limit};
+  if (error.code == ErrorCode::storage_full)
+    rejection.problem = error.limit == 0 ? ProblemCode::node_full : ProblemCode::drawing_full;
+  const Outcome failed{batch->first.author->person, batch->ticket, std::move(rejection)};
   // It is stored here, but the core does not wait for its copies any more.
   if (batch->updates.empty()) {
     published_.erase(found);

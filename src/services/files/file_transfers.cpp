@@ -163,7 +163,7 @@ void FileTransfers::advance(ConnId conn, Removal& removal, const Step& step) {
   for (const auto& [origin, seq] : removal.cursor.seqs())
     all.add(origin, {1, seq});
   core::add_marked(all, core::kExpunged);
-  // Nodes of 0.5.0 would take a stroke with a low op for a part of the file.
+  // The low ops number the parts of a file.
   Publish publish{conn, 0, std::move(channel), new_author(), kNumberMax, {}};
   publish.user = removal.request.user;
   publish.removes = std::make_shared<const RangeSet>(std::move(all));

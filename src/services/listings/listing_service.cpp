@@ -92,8 +92,10 @@ void ListingService::look_up(std::vector<surveys::Lookup>&& lookups) {
       host_.step(MergeLogs{lookup.ticket, std::move(*given)});
     } else if (auto* const history = std::get_if<HistoryGiven>(&lookup.question)) {
       host_.step(MergeLogs{lookup.ticket, {}, std::move(*history)});
+    } else if (const auto* const notice = std::get_if<BackupNotice>(&lookup.question)) {
+      backups_.note(*notice);
+      surveys_.take(surveys::LookupDone{lookup.ticket, BackupNoted{}});
     } else {
-      if (const auto notice = backup_notice_in(lookup.question)) backups_.note(*notice);
       lookups_.begin(std::move(lookup));
     }
   }

@@ -39,8 +39,6 @@ void SurveyLookups::begin(surveys::Lookup&& lookup) {
 surveys::LookupDone SurveyLookups::read_store(const surveys::Lookup& lookup, MonotonicMs asked_ms) {
   // Nobody waits for the answer any more, and later lookups should be in time.
   if (monotonic_ms() > asked_ms + surveys::Surveys::kWaitMs) return {lookup.ticket};
-  if (const auto* const names = std::get_if<NamesWanted>(&lookup.question))
-    return {lookup.ticket, store_.names(*names)};
   if (const auto* const sizes = std::get_if<SizesWanted>(&lookup.question)) {
     auto listed = store::list_sizes(store_, *sizes, asked_ms);
     return {lookup.ticket, std::move(listed.page), listed.is_behind};

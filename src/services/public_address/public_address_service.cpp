@@ -47,7 +47,7 @@ std::optional<PublicAddressService::Target> PublicAddressService::await_target()
 }
 
 void PublicAddressService::ask(const Target& target) {
-  const config::UrlParts parts = config::split_url(target.url);
+  const config::UrlParts parts = config::split_url(target.url).value();
   // The service may not know a private authority, and the dates of an expired certificate matter most.
   http_client::Site site{parts.address, parts.tls, true};
   http_client::Probe found = http_client::probe(site, parts.path, &worker_.stopping());

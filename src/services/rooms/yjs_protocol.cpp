@@ -20,8 +20,10 @@
 #include "base/clock.h"
 #include "base/query.h"
 #include "base/reserved_names.h"
+#include "model/coded_reason.h"
 #include "server/client_protocol.h"
 #include "server/http.h"
+#include "server/refusal_texts.h"
 #include "services/rooms/document_needs.h"
 #include "services/rooms/oversize_retries.h"
 #include "services/rooms/room_routes.h"
@@ -73,6 +75,10 @@ Reply close_with(std::uint16_t code, std::string_view reason) {
   return reply;
 }
 
+Reply close_with(const Rejection& rejection) {
+  return close_with(rejection.code, coded_reason(rejection.reason, rejection.problem));
+}
+
 Rejection not_stored(std::uint16_t code, const std::string& reason) {
   return {code, "an edit was not stored: " + reason};
 }
@@ -83,10 +89,16 @@ bool needs_new_token(std::string_view reason) {
 }
 
 /// A client that loses its access gets the code that its next attempt would get.
-std::uint16_t close_code_for(std::string_view reason) {
-  if (reason == kRoomForbidden) return kCloseForbidden;
-  if (reason == kNoToken) return kCloseNoToken;
-  return needs_new_token(reason) ? kCloseExpired : kCloseUnauthorized;
+Rejection rejection_for(std::string_view reason) {
+  Rejection rejection{needs_new_token(reason) ? kCloseExpired : kCloseUnauthorized, std::string(reason), 0,
+                      token_problem(reason)};
+  if (reason == kNoToken) rejection.code = kCloseNoToken;
+  if (reason == kTokenIsRequired || reason == kAuthIsNew) rejection.problem = ProblemCode::token_required;
+  if (reason == kRoomForbidden) {
+    rejection.code = kCloseForbidden;
+    rejection.problem = ProblemCode::right_needs_token;
+  }
+  return rejection;
 }
 
 /// True if these are the first bytes of such a message.
@@ -170,7 +182,7 @@ class YjsProtocol : public ClientProtocol {
     }
     Room room(name);
     if (!has_own_token && !client.bearer.empty()) token.reset();
-    if (const auto rejection = take_token(client, room, token)) return close_with(rejection->code, rejection->reason);
+    if (const auto rejection = take_token(client, room, token)) return close_with(*rejection);
     return admit(client, *state_of(client).rooms.emplace("", std::move(room)).first);
   }
 
@@ -214,8 +226,8 @@ class YjsProtocol : public ClientProtocol {
     }
     return nullptr;
   }
-  std::uint16_t refusal_code(const char* reason) const override {
-    return reason == kBusy ? kCloseTryAgainLater : close_code_for(reason);
+  Reply close_for(const char* reason) const override {
+    return reason == kBusy ? close_with(kCloseTryAgainLater, reason) : close_with(rejection_for(reason));
   }
 
   Reply on_too_large(ClientState& client, const LongMessage& message, MonotonicMs now_ms) override {
@@ -279,11 +291,12 @@ class YjsProtocol : public ClientProtocol {
   std::optional<Rejection> take_token(const ClientState& client, Room& room,
                                       const std::optional<std::string>& token) const {
     const auto checked = access_with(client, token);
-    if (const auto* reason = std::get_if<std::string>(&checked)) return Rejection{close_code_for(*reason), *reason};
+    if (const auto* reason = std::get_if<std::string>(&checked)) return rejection_for(*reason);
     room.access = std::get<access::Access>(checked).to_room(room.name, room.drawing);
     room.uses_header = !token && state_of(client).header_token != nullptr;
     if (room.may(Right::read)) return std::nullopt;
-    return Rejection{kCloseForbidden, denial(room.access, verb_of(Right::read), room.drawing)};
+    return Rejection{kCloseForbidden, denial(room.access, verb_of(Right::read), room.drawing), 0,
+                     denial_problem(room.access)};
   }
 
   Reply admit(ClientState& client, const NamedRoom& room) {
@@ -342,7 +355,7 @@ class YjsProtocol : public ClientProtocol {
     } else if (state_of(client).dialect == Dialect::y_websocket || reason == kAuthIsNew) {
       return reason;
     } else if (reason != access::kExpired) {
-      reply = answer(client, named, Rejection{close_code_for(reason), reason});
+      reply = answer(client, named, rejection_for(reason));
     } else if (room.asked_s == 0) {
       room.asked_s = wall_s();
       reply = report(client, named, TokenExpired{});
@@ -419,7 +432,7 @@ class YjsProtocol : public ClientProtocol {
     if (yjs::document_of(name).size() > kRoomBytesMax || name.size() > kRoomBytesMax + kSessionBytesMax)
       return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
     const auto token = sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt;
-    if (const char* const stale = token ? nullptr : stale_header(client)) return close_with(kCloseExpired, stale);
+    if (const char* const stale = token ? nullptr : stale_header(client)) return close_with(rejection_for(stale));
     YjsState::Rooms& rooms = state_of(client).rooms;
     const auto known = rooms.find(name);
     bool is_excess = (known == rooms.end() || known->second.is_excess) && is_full(rooms);

@@ -43,8 +43,7 @@ FeedPage join_changes(const Cursor& cursor, const std::vector<NodeId>& listed,
 }
 
 const NamePage& names_in(const Findings& findings) {
-  const auto* const sizes = std::get_if<SizePage>(&findings);
-  return sizes != nullptr ? sizes->names : std::get<NamePage>(findings);
+  return std::get<SizePage>(findings).names;
 }
 
 /// The newest copy of each channel, with the size of its largest copy, because nodes that are no homes have only a part.
@@ -124,24 +123,15 @@ Question question_for(const Request& request, const NodeId& node, std::size_t no
     changes->after =
         request.starts_now ? FeedPosition{epoch_from_bits(0), kNumberMax} : position_of(request.cursor, node);
     changes->limit = std::max<std::uint64_t>(changes->limit / nodes, 1);
-  } else if (auto* const names = std::get_if<NamesWanted>(&question)) {
-    share(*names);
   } else if (auto* const sizes = std::get_if<SizesWanted>(&question)) {
     if (sizes->kind == SizesWanted::Kind::names) share(sizes->names);
   }
   return question;
 }
 
-Question without_sizes(Question question) {
-  const auto* const sizes = std::get_if<SizesWanted>(&question);
-  if (sizes != nullptr && sizes->kind == SizesWanted::Kind::names) return sizes->names;
-  return question;
-}
-
 Page join(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found) {
   if (request.starts_now) return FeedPage{{}, join_changes({}, listed, found).cursor};
   if (std::holds_alternative<ChangesWanted>(request.question)) return join_changes(request.cursor, listed, found);
-  if (const auto* const names = std::get_if<NamesWanted>(&request.question)) return join_names(*names, found);
   if (const auto* const sizes = std::get_if<SizesWanted>(&request.question)) return join_sizes(*sizes, found);
   return join_connections(found);
 }

@@ -52,10 +52,7 @@ using Page = std::variant<FeedPage, ListPage, ConnectionList, FileList>;
 /// For one of so many nodes.
 Question question_for(const Request& request, const NodeId& node, std::size_t nodes);
 
-/// What a node without Capability::sizes can answer of it: the names alone. Otherwise the question itself.
-Question without_sizes(Question question);
-
-/// `listed`: all nodes of the cluster. `found`: by those that have answered, of the request's kind or of that without sizes.
+/// `listed`: all nodes of the cluster. `found`: by those that have answered, of the request's kind.
 Page join(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found);
 
 }  // namespace inkmesh::surveys

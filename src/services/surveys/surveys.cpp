@@ -13,11 +13,6 @@ bool is_status(const Question& question) {
   return std::holds_alternative<StatusWanted>(question);
 }
 
-bool answers(const Findings& findings, const Question& question) {
-  if (findings.index() == question.index()) return true;
-  return std::holds_alternative<SizesWanted>(question) && findings.index() == without_sizes(question).index();
-}
-
 }  // namespace
 
 // ---- asking ---------------------------------------------------------------------------------------------------------
@@ -38,11 +33,9 @@ bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
   };
   for (const NodeId& peer : survey.listed) {
     if (!is_asked(peer)) continue;
-    Question question = question_for(survey.request, peer, nodes);
-    if (core_.can_send(peer, Capability::sizes) != true) question = without_sizes(std::move(question));
-    if (core_.can_send(peer, capability_for(question)) != true) continue;
+    if (core_.can_send(peer, capability_for(survey.request.question)) != true) continue;
     survey.awaited.insert(peer);
-    output_.messages.push_back({peer, SurveyQuestion{number, std::move(question)}});
+    output_.messages.push_back({peer, SurveyQuestion{number, question_for(survey.request, peer, nodes)}});
   }
   survey.listed.push_back(self_);
   if (is_asked(self_)) {
@@ -56,7 +49,7 @@ void Surveys::take(const NodeId& node, SurveyAnswer&& answer) {
   const auto running = running_.find(answer.request);
   if (running == running_.end() || running->second.awaited.erase(node) == 0) return;
   Survey& survey = running->second;
-  if (answer.quality != Quality::none && answers(answer.findings, survey.request.question)) {
+  if (answer.quality != Quality::none && answer.findings.index() == survey.request.question.index()) {
     survey.found.emplace(node, std::move(answer.findings));
     if (answer.quality == Quality::whole && answer.list_hash == survey.list_hash) survey.whole.push_back(node);
   }

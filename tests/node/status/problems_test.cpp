@@ -406,6 +406,21 @@ TEST(Problems, DamagedStrokesNameTheirDrawingsAndTheNodesThatMayHaveThem) {
                                 HasSubstr("ws1 waits for ws2, ws3"), HasSubstr("Keep the folders of all nodes"))));
 }
 
+TEST(Problems, LostStrokesAreNotCalledTheOnlyOnesWhileOthersMayBeMissing) {
+  Snapshot listed = healthy();
+  listed.time_us = 100 * kDayUs;
+  listed.core.lost_strokes = {{"drawing_a", 1, 99 * kDayUs}};
+  std::vector<Snapshot> cases(4, listed);
+  cases[0].core.lost_unlisted = 1;
+  cases[1].core.damaged_records = 1;
+  cases[2].has_unlisted_damage = true;
+  cases[3].core.disk_loss = DiskLoss{kDayUs, false, {"ws1", "ws2"}};
+  for (const Snapshot& now : cases) {
+    EXPECT_THAT(problems_of(now), testing::Contains(HasSubstr("are lost: drawing_a")));
+    EXPECT_THAT(problems_of(now), testing::Each(Not(HasSubstr("All other strokes"))));
+  }
+}
+
 TEST(Problems, LostStrokesNameTheirDrawingsForAMonth) {
   Snapshot now = healthy();
   now.time_us = 100 * kDayUs;

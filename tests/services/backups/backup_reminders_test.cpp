@@ -24,7 +24,6 @@ TEST(BackupReminders, OnlyANodeWithoutARecordTakesOne) {
   fresh.take(BackupReminders::notice_in(reminder, fresh).value(), 9000);
   EXPECT_EQ(fresh.entry().value, kStopped.entry().value);
   EXPECT_FALSE(BackupReminders::notice_in(reminder, {"cluster", 8000, 0})) << "it has heard --warn-after never";
-  EXPECT_FALSE(backup_notice_in(reminder)) << "0.5.0 reads it with this function";
 }
 
 TEST(BackupRecord, KeepsTheLastRunBeforeALoss) {
@@ -34,7 +33,7 @@ TEST(BackupRecord, KeepsTheLastRunBeforeALoss) {
   const BackupRecord stored = BackupRecord::decode(record.entry().value);
   EXPECT_EQ(stored.time_s, 4000U);
   EXPECT_EQ(stored.before_loss_s, 1000U);
-  EXPECT_EQ(BackupRecord::decode("1000 0 cluster").time_s, 1000U) << "as 0.5.0 writes it";
+  EXPECT_EQ(BackupRecord::decode("1000 0 cluster").time_s, 1000U) << "without the optional fields";
 }
 
 TEST(BackupReminders, GoToEachNewProcessAndAgainAfterAMinute) {
