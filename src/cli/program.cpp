@@ -138,8 +138,6 @@ void describe_node(CLI::App& command, NodeArguments& arguments) {
   command.add_flag("--log-json", options.log_json, "Log as JSON instead of text");
   command.add_flag("--restored", options.restored,
                    "The store comes from a backup: collect newer strokes from the other nodes");
-  command.add_flag("--forget-cluster", options.forget_cluster,
-                   "Bring the store, with its strokes and deletions, into the cluster of the file. For one start only");
   add(command, "--threads", options.threads, "Threads for clients; 0: one for every two cores", "N")
       ->check(CLI::Range(0U, 64U))
       ->capture_default_str();

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const auto hello = fuzz::within(kGrowth, size, [&] { return wire::decode_hello(text); });
   const bool is_outdated = fuzz::within(kGrowth, size, [&] { return wire::is_outdated(text); });
   if (!hello) return 0;
-  fuzz::expect(is_outdated != hello->profile.has(Capability::merges));
+  fuzz::expect(is_outdated != ((hello->profile.capabilities & kRequiredCapabilities) == kRequiredCapabilities));
   // Later releases may add bytes to a profile.
   const std::string again = wire::encode(*hello);
   fuzz::expect(again == text.substr(0, again.size()) && wire::sender_of(text) == hello->node);

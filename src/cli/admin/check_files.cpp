@@ -66,7 +66,7 @@ std::string host_of(const NodeSettings& node) {
   if (node.client_url.empty()) {
     return config::is_wildcard(node.client.advertise) ? std::string() : node.client.advertise.host;
   }
-  return config::split_url(node.client_url).address.host;
+  return config::split_url(node.client_url).value().address.host;
 }
 
 class Checks {
@@ -145,7 +145,7 @@ class Checks {
 
   void warn_of_unused_part(const std::string& file) {
     const access::KeyFile parts = access::parse_key_file(access::read_file(file));
-    if (parts.has_unusable_public_key)
+    if (!parts.unusable.empty())
       found_.warnings.push_back(file + ": its certificates count, but it also has " + parts.unusable);
   }
 

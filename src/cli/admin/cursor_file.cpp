@@ -1,19 +1,12 @@
 #include "cli/admin/cursor_file.h"
 
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 #include <filesystem>
-#include <memory>
-#include <stdexcept>
 #include <system_error>
 
-#include "base/flush_folder.h"
 #include "base/json_writer.h"
 #include "base/printable.h"
 #include "cli/common/json_slice.h"
+#include "cli/common/private_file.h"
 #include "cli/common/text_input.h"
 #include "cli/common/usage_error.h"
 
@@ -39,19 +32,9 @@ std::string load_cursor(const std::string& path, const std::string& prefix) {
 }
 
 void save_cursor(const std::string& path, const std::string& prefix, const std::string& cursor) {
-  const auto failure = [&path](int number) {
-    return std::runtime_error(path + ": the cursor cannot be saved: " + std::strerror(number));
-  };
-  const std::string text =
-      JsonWriter().begin_object().member("prefix", prefix).key("cursor").raw(cursor).end_object().take() + '\n';
-  const std::string fresh = path + ".new";
-  const auto close_file = [](std::FILE* opened) { std::fclose(opened); };
-  const std::unique_ptr<std::FILE, decltype(close_file)> file(std::fopen(fresh.c_str(), "we"), close_file);
-  if (!file || std::fputs(text.c_str(), file.get()) < 0 || std::fflush(file.get()) != 0 ||
-      ::fsync(::fileno(file.get())) != 0 || std::rename(fresh.c_str(), path.c_str()) != 0)
-    throw failure(errno);
-  if (const int number = flush_folder(std::filesystem::absolute(path).parent_path().string()); number != 0)
-    throw failure(number);
+  JsonWriter json;
+  write_private_file(path,
+                     json.begin_object().member("prefix", prefix).key("cursor").raw(cursor).end_object().take() + '\n');
 }
 
 }  // namespace inkmesh::cli

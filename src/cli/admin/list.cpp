@@ -57,16 +57,12 @@ int list_largest(const ListArguments& arguments, Console& console) {
   Table table({{"SIZE", true}, {"CHANGED"}, {"NAME"}});
   std::string lines;
   for (const auto& [json, entry] : page.rows()) {
-    const auto bytes = entry.number("size");
-    if (!bytes) throw std::runtime_error("the node's release of inkmesh is too old for --largest: upgrade it");
     lines += printable_json(json) + '\n';
-    table.add({size_text(*bytes), entry_time(entry), entry_name(entry)});
+    table.add({size_text(entry.number("size").value_or(0)), entry_time(entry), entry_name(entry)});
   }
   print_flushed(arguments.json ? lines : table.text());
   if (page.fields().flag("complete")) return kOk;
-  console.warn(
-      "the list may be incomplete, because nodes are down, run an older release, or still measure their drawings after "
-      "an upgrade");
+  console.warn("the list may be incomplete, because nodes are down, or still measure their drawings");
   return kCannotTell;
 }
 

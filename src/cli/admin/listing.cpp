@@ -58,10 +58,9 @@ auto listing_part(Optional part, const ListingArguments& arguments) {
 
 std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action) {
   if (answer.problem() == ProblemCode::admin_address) {
-    // Both causes give the same answer.
     return without_secrets(url) +
-           " is an admin address. If the cluster has auth, use the node's client address, and --token with the right "
-           "admin on *. Otherwise the node's release of inkmesh is too old for this command";
+           " is an admin address. Use the node's client address, and --token with the right "
+           "admin on *";
   }
   const char* const remedy =
       answer.problem() == ProblemCode::listing_restricted

@@ -1,6 +1,6 @@
 // inkmesh restart: restarts the service of a node when it is this node's turn and all other nodes take clients.
 //
-// Several servers may begin at the same moment, and nodes of earlier releases know nothing of it. So the commands exchange
+// Several servers may begin at the same moment, and the commands exchange
 // no messages. The cluster file gives them the same sorted list of nodes, and time is cut into turns: the first node may
 // restart only when turn 0, n, 2n ... begins, the second one when turn 1, n + 1, 2n + 1 ... begins.
 #include <unistd.h>

@@ -58,7 +58,6 @@ void require_answer(const std::string& url) {
 /// A revocation ends only the tokens that exist, and a proxy that still knows the person gets her a new one.
 void warn_of_single_sign_on(const RevokeArguments& arguments) {
   const HttpAnswer answer = http_get(parse_url(arguments.url), "/access", kRevokeTimeout, arguments.token);
-  if (answer.status == 404) return;  // releases up to 0.4.0 sign nobody in
   if (answer.status != 200) throw unexpected_answer(answer);
   if (const auto told = slice_object(answer.body); !told || told->text("sign_in") != "proxy") return;
   std::cerr << "Warning: with single sign-on, a browser signs in again by itself while the proxy accepts its cookie. "

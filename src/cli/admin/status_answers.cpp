@@ -40,15 +40,14 @@ bool is_whole(const NodeStatus& status) {
 /// `kind`: "problem" or "note".
 std::vector<ReportedProblem> reported_in(const NodeStatus& status, const std::string& kind) {
   std::vector<std::string> texts = status.texts(kind + "s");
-  const std::vector<std::string> codes = status.texts(kind + "_codes");
+  std::vector<std::string> codes = status.texts(kind + "_codes");
   std::vector<std::string> peers = status.texts(kind + "_peers");
+  codes.resize(texts.size());
   peers.resize(texts.size());
   std::vector<ReportedProblem> all;
   all.reserve(texts.size());
-  for (std::size_t i = 0; i < texts.size(); ++i) {
-    all.push_back(i < codes.size() ? ReportedProblem{problem_named(codes[i]), std::move(texts[i]), std::move(peers[i])}
-                                   : recognize_problem(std::move(texts[i])));
-  }
+  for (std::size_t i = 0; i < texts.size(); ++i)
+    all.push_back({problem_named(codes[i]), std::move(texts[i]), std::move(peers[i])});
   return all;
 }
 

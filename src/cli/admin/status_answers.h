@@ -10,11 +10,18 @@
 
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
-#include "cli/common/uncoded_answers.h"
+#include "inkmesh/problem.h"
 
 namespace inkmesh::cli {
 
-/// A node's answer to `GET /status`. The node may run an earlier release, so any member may be missing.
+/// An entry of `problems` or `notes` in a node's status.
+struct ReportedProblem {
+  std::optional<ProblemCode> code;  ///< nothing: it is a code of a later release
+  std::string text;
+  NodeId peer = {};  ///< the other node that it is about, or empty
+};
+
+/// A node's answer to `GET /status`. The node may run another release, so any member may be missing.
 class NodeStatus : public JsonObject {
  public:
   /// Nothing if the text is not a JSON object.

@@ -22,16 +22,10 @@ void judge_nightly_run(const std::vector<const NodeStatus*>& members, Verdict& v
     age_s = own;
     result = backup.text("nightly");
   }
-  if (result == node::meaning_of(node::NightlyResult::saved_locally).name) {
+  if (result == node::meaning_of(NightlyResult::saved_locally).name) {
     verdict.notes.emplace_back(
         "The nightly backup stays on the disk of its own machine. To survive the loss of that machine, set "
         "RESTIC_REPOSITORY in /etc/inkmesh/backup.env to another site, or to a share that is mounted.");
-  }
-  if (result == node::meaning_of(node::NightlyResult::saved_with_added_password).name) {
-    verdict.notes.emplace_back(
-        "Until the last nightly backup, RESTIC_PASSWORD did not open the generations, because release 0.5.0 ignored "
-        "it. Now it "
-        "does. Earlier copies of the repository still need restic.password from the backup's machine.");
   }
   const std::string_view failure = age_s ? node::nightly_failure(result) : "";
   if (failure.empty()) return;

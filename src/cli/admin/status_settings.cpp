@@ -44,7 +44,7 @@ std::string disagreement(const std::vector<const NodeStatus*>& nodes, std::strin
   return text;
 }
 
-/// The fingerprints of a node's keys with this id, or of all. Release 0.4.0 reports only those of whole files.
+/// The fingerprints of a node's keys with this id, or of all.
 std::set<std::string> fingerprints_of(const NodeStatus& node, const std::optional<std::string>& id) {
   const JsonObject files = node.object("token_keys");
   const JsonObject sets = node.object("token_key_sets");

@@ -20,7 +20,7 @@ enum class KeyRotation {
   awaited,    ///< a problem, because the script that waits may sign with the new key next
 };
 
-/// A node that does not report a setting, as one of an earlier release, is left out of that comparison.
+/// A node that does not report a setting, because it runs another release, is left out of that comparison.
 SettingDifferences differing_settings(const std::vector<const NodeStatus*>& nodes, KeyRotation rotation);
 
 }  // namespace inkmesh::cli

@@ -18,7 +18,6 @@
 #include "cli/backup/backup_notices.h"
 #include "cli/backup/backup_upkeep.h"
 #include "cli/backup/disk_loss.h"
-#include "cli/backup/node_statuses.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
@@ -71,8 +70,6 @@ class BackupCommand {
         address_(reach_cluster(arguments, token_, console_)) {}
 
   int run() {
-    if (const std::string older = older_nodes(ask_statuses(address_.url, token_)); !older.empty())
-      console_.warn(older + ". Finish the upgrade before you need this backup, because such nodes take no restore");
     const BackupAnswer cluster = call_({});  // a wrong address or token creates no folder
     try {
       const int code = back_up(cluster);
@@ -89,7 +86,7 @@ class BackupCommand {
   void report(const BackupAnswer& cluster) {
     if (!counts_ || (!completed_from_ && !warn_after_s_)) return;
     const auto notice = [this] {
-      node::BackupNotice now{{}, warn_after_s_};
+      BackupNotice now{{}, warn_after_s_};
       if (completed_from_) now.age_s = (monotonic_us() - *completed_from_) / 1'000'000;
       return now;
     };

@@ -6,11 +6,11 @@
 namespace inkmesh::cli {
 
 std::vector<NodeId> tell_nodes(const CallCluster& call, const BackupAnswer& cluster,
-                               const std::function<node::BackupNotice()>& notice, Console& console) {
+                               const std::function<BackupNotice()>& notice, Console& console) {
   std::vector<NodeId> untold;
   try {
     for (const BackupAnswer::Node& listed : cluster.nodes) {
-      if (!ask_node<StrokePage>(call, listed.id, node::question_with(notice()))) untold.push_back(listed.id);
+      if (!ask_node<BackupNoted>(call, listed.id, notice())) untold.push_back(listed.id);
     }
   } catch (const std::runtime_error& error) {
     console.warn(std::string("`inkmesh status` may not know of this run: ") + error.what());

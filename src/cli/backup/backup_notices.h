@@ -5,13 +5,12 @@
 #include <vector>
 
 #include "cli/backup/backup_source.h"
-#include "node/status/backup_record.h"
 
 namespace inkmesh::cli {
 
 /// `notice` is called for each node, because an age grows meanwhile. Returns the nodes that have not answered. A backup does not depend on
 /// this, so failures are only warnings.
 std::vector<NodeId> tell_nodes(const CallCluster& call, const BackupAnswer& cluster,
-                               const std::function<node::BackupNotice()>& notice, Console& console);
+                               const std::function<BackupNotice()>& notice, Console& console);
 
 }  // namespace inkmesh::cli

@@ -20,7 +20,7 @@ namespace {
 constexpr std::chrono::seconds kCallTimeout{15};
 constexpr std::chrono::seconds kOutageMax{60};
 constexpr std::chrono::milliseconds kCallPause{500};
-/// Without a single answer, the address is probably wrong, or all nodes are too old.
+/// Without a single answer, the address is probably wrong.
 constexpr unsigned kFirstFailuresMax = 10;
 
 class HttpCall {
@@ -62,10 +62,7 @@ class HttpCall {
   BackupAnswer read(const HttpAnswer& http) {
     if (http.status != 200) {
       const std::string refusal = printable(listing_refusal(text_, http, "be backed up"));
-      // During an upgrade, a balancer may choose a node that does not know the route.
-      const bool may_pass = is_busy(http) || (http.status == 404 && !http.message().empty() && may_be_right());
-      if (may_pass) throw ListingUnavailable(refusal);
-      if (http.status == 400) throw UnknownQuestion(refusal);
+      if (is_busy(http)) throw ListingUnavailable(refusal);
       throw std::runtime_error(refusal);
     }
     std::optional<BackupAnswer> answer = wire::decode_backup_answer(http.body);

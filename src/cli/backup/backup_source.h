@@ -16,11 +16,6 @@ namespace inkmesh::cli {
 /// Throws std::runtime_error if the cluster gives no answer.
 using CallCluster = std::function<BackupAnswer(const BackupRequest&)>;
 
-/// The node that has taken the request cannot read it, usually because its release is older.
-struct UnknownQuestion : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
 /// Sends POST /backup. Once the cluster has answered, failed requests are repeated for a minute. All answers are of one cluster.
 /// `console` must outlive the function.
 CallCluster call_over_http(const std::string& url, const std::string& token, Console& console);
@@ -43,7 +38,7 @@ struct NodePage {
   bool is_whole = false;  ///< see SurveyAnswer::Quality
 };
 
-/// Nothing: the node is down, late or too old.
+/// Nothing: the node is down or late, or lacks the capability for the question.
 template <typename Page>
 std::optional<NodePage<Page>> ask_node(const CallCluster& call, const NodeId& node, Question question) {
   BackupAnswer answer = call({{node}, std::move(question)});

@@ -28,7 +28,7 @@ std::string obstacle_of(Receipts::Refusal refusal) {
 }
 
 void name_drawing(std::set<Channel>& findings, const Channel& channel) {
-  if (findings.size() < MergeReport::kNamesMax) findings.emplace(drawing_of(channel));
+  findings.emplace(drawing_of(channel));
 }
 
 GivenLog end_of(const StoredHead& head) {
@@ -211,13 +211,12 @@ void FolderMerger::take_stored(OpenLog& log, const LogReceipt& receipt, Logs& un
   const bool has_unlisted = receipt.state == ReceiptState::lacking;
   log.has_losses = has_unlisted || !receipt.lost.empty();
   if (!log.is_compared && (log.has_losses || receipt.head > log.head.seq)) return unproven.push_back(&log);
-  if (!give_lost(log, receipt.lost)) {
-    if (has_unlisted && has_any_lost(log)) name_drawing(report_.unfilled, log.head.channel);
-    if (!visit_next(log)) finish(log);
-  } else if (!log.unvisited) {
-    // Heads count the gaps too, so the quorum says nothing about these strokes.
-    log.unvisited = answering_;
-  }
+  RangeSet lost({{log.head.origin, receipt.lost}});
+  if (has_unlisted) lost.add(RangeSet({{log.head.origin, lost_at(log.node, log.head.channel).of(log.head.origin)}}));
+  const bool has_given = give_lost(log, lost.of(log.head.origin));
+  // Heads count the gaps too, so the quorum says nothing about these strokes. Nodes fetch only the listed ones from each other.
+  if ((has_given || has_unlisted) && !log.unvisited) log.unvisited = answering_;
+  if (!has_given && !visit_next(log)) finish(log);
 }
 
 /// False: no node is left to visit.
@@ -282,6 +281,7 @@ void FolderMerger::finish(OpenLog& log, std::set<Channel>* findings) {
 // ---- strokes --------------------------------------------------------------------------------------------------------
 
 void FolderMerger::give_log(OpenLog& log, Seq after) {
+  log.offer = {};
   StoredHead& head = log.head;
   const RangeSet& forgotten = forgotten_in(head.channel);
   StoredHead reached{head.channel, head.origin};
@@ -315,32 +315,34 @@ void FolderMerger::give_log(OpenLog& log, Seq after) {
 
 /// Gives those of the cluster's lost strokes that the folder has. False: it has none.
 bool FolderMerger::give_lost(OpenLog& log, const RangeSet::Ranges& lost) {
-  if (lost.empty() || lost.front().first > log.head.seq) return false;
-  const RangeSet& forgotten = forgotten_in(log.head.channel);
-  bool has_any = false;
-  folder_.read(log.head, [&](const StrokePtr& stroke) {
-    if (stroke->gap == nullptr && RangeSet::has(lost, stroke->seq) &&
-        !core::is_forgotten(forgotten, stroke->origin, stroke->seq)) {
-      has_any = true;
-      add_to_page(log, stroke, core::kUnknownHash);
-    }
-    return stroke->seq < lost.back().last;
-  });
-  return has_any;
+  const Offer last = std::exchange(log.offer, {log.node});
+  if (!lost.empty() && lost.front().first <= log.head.seq) {
+    const RangeSet& forgotten = forgotten_in(log.head.channel);
+    folder_.read(log.head, [&](const StrokePtr& stroke) {
+      if (stroke->gap == nullptr && RangeSet::has(lost, stroke->seq) &&
+          !core::is_forgotten(forgotten, stroke->origin, stroke->seq)) {
+        ++log.offer.strokes;
+        log.offer.bytes += stroke->data.size();
+        add_to_page(log, stroke, core::kUnknownHash);
+      }
+      return stroke->seq < lost.back().last;
+    });
+  }
+  if (last.node == log.node && last.strokes != 0) count_taken(log, last);
+  return log.offer.strokes != 0;
 }
 
-/// True if the folder has a stroke that the log's node has lost. The node's own list of them is incomplete.
-bool FolderMerger::has_any_lost(const OpenLog& log) {
-  const RangeSet& lost = lost_at(log.node, log.head.channel);
-  if (lost.empty()) return false;
-  const RangeSet& forgotten = forgotten_in(log.head.channel);
-  bool has_any = false;
-  folder_.read(log.head, [&](const StrokePtr& stroke) {
-    has_any = stroke->gap == nullptr && lost.has(stroke->origin, stroke->seq) &&
-              !core::is_forgotten(forgotten, stroke->origin, stroke->seq);
-    return !has_any;
-  });
-  return has_any;
+/// A receipt does not tell whether a node has taken back a stroke that it does not list. So strokes count when the next offer is smaller.
+void FolderMerger::count_taken(OpenLog& log, const Offer& last) {
+  if (log.offer.strokes >= last.strokes) {
+    obstacle_ = log.node + " does not take back the lost strokes of " + log.head.channel;
+    return;
+  }
+  note_progress();
+  if (log.counted_at.empty()) log.counted_at = log.node;
+  if (log.counted_at != log.node) return;
+  report_.strokes += last.strokes - log.offer.strokes;
+  report_.bytes += last.bytes - std::min(last.bytes, log.offer.bytes);
 }
 
 /// Reads the node's whole copy of the channel. Lost strokes that were removed since do not count.
@@ -400,8 +402,8 @@ void FolderMerger::send_page() {
     const LogReceipt& receipt = receipts[next];
     if (receipt.state == ReceiptState::forked) finish(*logs[next], &report_.forked);
     if (receipt.head < given.last()) logs[next]->is_interrupted = true;
-    // A lost stroke that comes back counts once the node no longer asks for it.
-    if (logs[next]->is_interrupted || RangeSet::has(receipt.lost, given.last())) continue;
+    // count_taken() counts lost strokes.
+    if (logs[next]->is_interrupted || logs[next]->offer.strokes != 0) continue;
     report_.strokes += given.strokes.size();
     for (const StrokePtr& stroke : given.strokes)
       report_.bytes += stroke->data.size();

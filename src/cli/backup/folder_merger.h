@@ -19,17 +19,13 @@
 
 namespace inkmesh::cli {
 
+/// It names every such drawing, however many there are, because their histories must not be merged.
 struct MergeReport {
-  /// Of each set of drawings.
-  static constexpr std::size_t kNamesMax = 1000;
-
   std::uint64_t strokes = 0;  ///< that the cluster has taken, counting a gap as one
   std::uint64_t bytes = 0;    ///< of their data
   std::set<Channel>
       forked;  ///< drawings in which the cluster has other strokes under the folder's numbers, or will have
   std::set<Channel> damaged;  ///< drawings with strokes that the cluster lacks and the folder cannot give
-  std::set<Channel>
-      unfilled;  ///< drawings with strokes that the folder has, and that the cluster has lost and cannot take back
 };
 
 class FolderMerger {
@@ -49,6 +45,12 @@ class FolderMerger {
   MergeReport run();
 
  private:
+  /// Strokes of the folder that a node has lost.
+  struct Offer {
+    NodeId node;
+    std::uint64_t strokes = 0;
+    std::uint64_t bytes = 0;
+  };
   struct OpenLog {
     StoredHead head;  ///< in the folder
     NodeId node;      ///< that is asked next
@@ -57,8 +59,10 @@ class FolderMerger {
     bool has_losses = false;      ///< the cluster has gaps in place of lost strokes
     bool is_permitted = false;    ///< the log's origin has ended, or has numbered these strokes and dropped its copy
     bool is_compared = false;     ///< the cluster's strokes are not those of a fork
-    /// Once a node has taken back lost strokes: the nodes that have yet to be offered them, from the last one on.
+    /// Once a node has lost strokes: the nodes that have yet to be offered them, from the last one on.
     std::optional<std::vector<NodeId>> unvisited = {};
+    Offer offer = {};        ///< the last one
+    NodeId counted_at = {};  ///< the report counts the lost strokes that this node has taken back, and not their copies
   };
   using Logs = std::vector<OpenLog*>;
   /// A node has not answered, or has refused. `obstacle_` says which.
@@ -77,7 +81,7 @@ class FolderMerger {
   bool differs(const OpenLog& log, const Strokes& theirs);
   void give_log(OpenLog& log, Seq after);
   bool give_lost(OpenLog& log, const RangeSet::Ranges& lost);
-  bool has_any_lost(const OpenLog& log);
+  void count_taken(OpenLog& log, const Offer& last);
   const RangeSet& lost_at(const NodeId& node, const Channel& channel);
   const RangeSet& forgotten_in(const Channel& channel);
   void add_to_page(OpenLog& log, StrokePtr stroke, std::uint64_t hash_before);

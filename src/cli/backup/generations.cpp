@@ -24,8 +24,6 @@
 namespace inkmesh::cli {
 namespace {
 
-using node::NightlyResult;
-
 constexpr const char* kGenerationTag = "inkmesh";
 constexpr std::size_t kRepositoryIdDigits = 64;
 
@@ -89,13 +87,8 @@ void require_mounted(const std::string& path) {
     if (point.empty() || std::chrono::steady_clock::now() >= deadline) break;
   }
   if (point.empty()) return;
-  throw NightlyFailure(
-      NightlyResult::not_mounted,
-      point + " is not mounted, so " + path + " would be on the wrong disk. Mount it" +
-          (std::filesystem::exists(path + "/config", is_unreachable)
-               ? ". First move that folder aside, and keep it: it is a repository with generations that an earlier "
-                 "release has saved on the local disk"
-               : ""));
+  throw NightlyFailure(NightlyResult::not_mounted,
+                       point + " is not mounted, so " + path + " would be on the wrong disk. Mount it");
 }
 
 // ---- restic ---------------------------------------------------------------------------------------------------------
@@ -145,41 +138,15 @@ bool Generations::lacks_password() const {
   return !file.empty() && text_or_nothing(file).empty();
 }
 
-Environment Generations::with_default_password() const {
-  Environment variables = settings_.restic;
-  variables.erase("RESTIC_PASSWORD_COMMAND");
-  variables["RESTIC_PASSWORD_FILE"] = settings_.default_password_file();
-  return variables;
-}
-
-/// Release 0.5.0 used its own password in place of RESTIC_PASSWORD. False: that is not why the operator's password is wrong.
-bool Generations::add_password() const {
-  const std::string password = variable_in(settings_.restic, "RESTIC_PASSWORD");
-  if (password.empty() || text_or_nothing(settings_.default_password_file()).empty()) return false;
-  const Outcome outcome = run_subprocess({{"restic", "key", "add", "--new-password-file", "/dev/stdin"},
-                                          password,
-                                          with_default_password(),
-                                          false,
-                                          settings_.time_limit});
-  if (outcome.code != 0) return false;
-  console_.warn("RESTIC_PASSWORD DID NOT OPEN YOUR GENERATIONS: only " + settings_.default_password_file() +
-                " did, because release 0.5.0 ignored that setting. Now both passwords open all of them. Copies of "
-                "the repository that you have made earlier still need that file");
-  return true;
-}
-
 void Generations::refuse_password() const {
   const std::string file = variable_in(settings_.restic, "RESTIC_PASSWORD_FILE");
   if (!file.empty()) {
     throw NightlyFailure(NightlyResult::wrong_password,
                          "the repository has another password: copy the password that you kept to " + file);
   }
-  throw NightlyFailure(
-      NightlyResult::wrong_password,
-      std::string("the password or its command in ") + kBackupSettingsFile +
-          " does not open the repository. If release 0.5.0 has created it, only restic.password on the " +
-          "backup's machine opens it, until a nightly run of this release has added RESTIC_PASSWORD. To "
-          "change the password, run restic key add first");
+  throw NightlyFailure(NightlyResult::wrong_password,
+                       std::string("the password or its command in ") + kBackupSettingsFile +
+                           " does not open the repository. To change the password, run restic key add first");
 }
 
 // ---- which repository -----------------------------------------------------------------------------------------------
@@ -194,26 +161,6 @@ std::string Generations::recorded_id() const {
   const std::string key = access::sha256(repository()) + ' ';
   const std::size_t at = record.find(key);
   return at == std::string::npos ? "" : record.substr(at + key.size(), kRepositoryIdDigits);
-}
-
-/// The other repositories that an earlier release has used, apart from the default one. restic's cache has a folder for each.
-std::vector<std::string> Generations::unrecorded_ids() const {
-  // A cache that the operator has named may serve other backups, too.
-  const std::string cache = settings_.folder + "/cache";
-  const std::string record = text_or_nothing(record_path());
-  std::vector<std::string> ids;
-  std::error_code has_no_cache;
-  for (const auto& entry : std::filesystem::directory_iterator(cache, has_no_cache)) {
-    const std::string id = entry.path().filename();
-    if (id.size() == kRepositoryIdDigits && id != id_ && record.find(id) == std::string::npos) ids.push_back(id);
-  }
-  if (ids.empty()) return ids;
-  Environment of_default = with_default_password();
-  of_default.erase("RESTIC_REPOSITORY_FILE");
-  of_default["RESTIC_REPOSITORY"] = settings_.default_repository();
-  const std::string default_id = repository_id_in(try_restic({"cat", "config", "--no-lock"}, of_default));
-  ids.erase(std::remove(ids.begin(), ids.end(), default_id), ids.end());
-  return ids;
 }
 
 void Generations::create() const {
@@ -238,22 +185,17 @@ void Generations::open() {
     return try_restic({"cat", "config", "--no-lock"}, variables);
   };
   Outcome config = read_config();
-  if (is_wrong_password(config)) {
-    // Only once, or a mistyped password would become a key.
-    if (!recorded_id().empty() || !add_password()) refuse_password();
-    has_added_password_ = true;
-    config = read_config();
-  }
+  if (is_wrong_password(config)) refuse_password();
   // No share can hide the default repository without leaving its mount point.
   const bool is_deleted = folder == settings_.default_repository() && !std::filesystem::exists(folder);
   const std::string known = is_deleted ? "" : recorded_id();
-  const std::string start_again =
-      "If you want a new repository there, run restic init" + (known.empty() ? "" : ", and delete " + record_path());
   if (is_missing_repository(config)) {
-    if (!known.empty() || (!is_deleted && !unrecorded_ids().empty())) {
-      throw NightlyFailure(NightlyResult::no_repository, config.errors +
-                                                             "\nThe repository with the earlier generations " +
-                                                             "is missing. Mount or repair its disk. " + start_again);
+    if (!known.empty()) {
+      throw NightlyFailure(
+          NightlyResult::no_repository,
+          config.errors + "\nThe repository with the earlier generations " +
+              "is missing. Mount or repair its disk. If you want a new repository there, run restic init, and delete " +
+              record_path());
     }
     create();
     config = read_config();
@@ -267,33 +209,13 @@ void Generations::open() {
                          "have replaced the repository on purpose, delete " +
                              record_path());
   }
-  id_ = id;
-  // Otherwise this may be the stray one, which must not lock out the right one.
-  if (known.empty() && (!are_local() || folder == settings_.default_repository() || unrecorded_ids().empty()))
+  if (known.empty())
     write_private_file(record_path(), access::sha256(repository()) + ' ' + id + '\n' + text_or_nothing(record_path()));
   // This removes only the locks of processes that have died.
   restic(NightlyResult::not_saved, {"unlock", "--quiet"});
 }
 
-void Generations::require_no_stray() const {
-  const std::string folder = folder_of_repository(repository());
-  if (folder.empty() || folder == settings_.default_repository()) return;
-  const std::vector<std::string> ids = unrecorded_ids();
-  if (ids.empty()) return;
-  const std::string cause =
-      are_local()
-          ? folder + " is on the local disk. If it should be on a share, mount that, and repeat the run"
-          : "If " + folder + " is on a share, then release 0.5.0 has created a repository on the local disk while " +
-                "the share was not mounted: look below the mount point";
-  throw NightlyFailure(
-      NightlyResult::other_repository,
-      "earlier generations are in another repository, where they never expire. " + cause +
-          ". If today's repository is the right one, keep the other as long as you need it, and delete " +
-          settings_.folder + "/cache/" + ids.front());
-}
-
 NightlyResult Generations::success() const {
-  if (has_added_password_) return NightlyResult::saved_with_added_password;
   return are_local() ? NightlyResult::saved_locally : NightlyResult::saved;
 }
 

@@ -7,15 +7,15 @@
 
 #include "cli/backup/nightly_settings.h"
 #include "cli/common/terminal.h"
-#include "node/status/backup_record.h"
+#include "inkmesh/backup.h"
 
 namespace inkmesh::cli {
 
 /// what() has the details and the remedy, for the log. The nodes learn `result`.
 struct NightlyFailure : std::runtime_error {
-  NightlyFailure(node::NightlyResult given, const std::string& text) : std::runtime_error(text), result(given) {}
+  NightlyFailure(NightlyResult given, const std::string& text) : std::runtime_error(text), result(given) {}
 
-  node::NightlyResult result;
+  NightlyResult result;
 };
 
 /// Throws NightlyFailure if the path lies on a disk or share that should be mounted, and is not.
@@ -32,10 +32,8 @@ class Generations {
   void open();
   void save() const;
   void expire() const;
-  /// Release 0.5.0 created a second repository while a share was not mounted. Throws until the operator has dealt with that.
-  void require_no_stray() const;
   /// What the nodes learn of a run without a failure.
-  node::NightlyResult success() const;
+  NightlyResult success() const;
 
   /// Unpacks the newest generation below `target`, and returns the folder of its backup. Changes nothing in the repository.
   std::string unpack_newest(const std::string& target) const;
@@ -49,24 +47,19 @@ class Generations {
 
   Outcome try_restic(std::vector<std::string> words, const Environment& variables) const;
   /// Returns the output. `result`: of a failure.
-  std::string restic(node::NightlyResult result, const std::vector<std::string>& words) const;
+  std::string restic(NightlyResult result, const std::vector<std::string>& words) const;
   std::string repository() const;
-  std::vector<Generation> list(node::NightlyResult result) const;
+  std::vector<Generation> list(NightlyResult result) const;
   /// The generations would be lost with this machine's disk.
   bool are_local() const;
   bool lacks_password() const;
-  Environment with_default_password() const;
   void create() const;
-  bool add_password() const;
   [[noreturn]] void refuse_password() const;
   std::string record_path() const;
   std::string recorded_id() const;
-  std::vector<std::string> unrecorded_ids() const;
 
   const NightlySettings& settings_;
   Console& console_;
-  std::string id_;  ///< of the repository, once it is open
-  bool has_added_password_ = false;
 };
 
 }  // namespace inkmesh::cli

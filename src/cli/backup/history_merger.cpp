@@ -133,16 +133,9 @@ bool HistoryMerger::offer_page(std::set<NodeId>& stored) {
 /// Sets `obstacle_` if the node may be a home and has not stored the page.
 std::optional<HistoryReceipt> HistoryMerger::ask(const NodeId& node) {
   using State = HistoryReceipt::State;
-  std::optional<NodePage<HistoryReceipt>> answer;
-  try {
-    answer = ask_node<HistoryReceipt>(call_, node, page_);
-  } catch (const UnknownQuestion&) {
-    // A balancer may choose an upgraded node next time.
-    obstacle_ = "the node at this address runs an older release";
-    return std::nullopt;
-  }
+  std::optional<NodePage<HistoryReceipt>> answer = ask_node<HistoryReceipt>(call_, node, page_);
   if (!answer) {
-    obstacle_ = node + " runs an older release, or is too busy to answer";
+    obstacle_ = node + " is too busy to answer";
     return std::nullopt;
   }
   const State state = answer->page.state;

@@ -8,18 +8,13 @@
 #include "base/text.h"
 #include "base/timer_scale.h"
 #include "cli/backup/history_merger.h"
-#include "cli/backup/node_statuses.h"
 
 namespace inkmesh::cli {
 namespace {
 
-/// Waiting does not help with nodes of an older release.
-FolderMerger::Clock real_clock(bool has_older_nodes) {
-  constexpr MonotonicMs patience_with_older_ms = 2000;
-  FolderMerger::Clock clock{[] { return monotonic_ms() * timer_scale(); },
-                            [](MonotonicMs ms) { std::this_thread::sleep_for(scaled(std::chrono::milliseconds(ms))); }};
-  if (has_older_nodes) clock.patience_ms = patience_with_older_ms;
-  return clock;
+FolderMerger::Clock real_clock() {
+  return {[] { return monotonic_ms() * timer_scale(); },
+          [](MonotonicMs ms) { std::this_thread::sleep_for(scaled(std::chrono::milliseconds(ms))); }};
 }
 
 }  // namespace
@@ -33,15 +28,8 @@ ShowProgress interruptible_progress(Console& console) {
   };
 }
 
-std::string name_older_nodes(const std::string& url, const std::string& token, Console& console) {
-  std::string older = older_nodes(ask_statuses(url, token));
-  if (!older.empty()) console.warn(older + ", which takes no strokes from a folder. If this fails, finish the upgrade");
-  return older;
-}
-
-MergeReport merge_folder(const CallCluster& call, FolderLogs& folder, Console& console, const ShowProgress& show,
-                         const std::string& older) {
-  const FolderMerger::Clock clock = real_clock(!older.empty());
+MergeReport merge_folder(const CallCluster& call, FolderLogs& folder, Console& console, const ShowProgress& show) {
+  const FolderMerger::Clock clock = real_clock();
   try {
     MergeReport report = FolderMerger(call, folder, show, clock).run();
     console.clear();
@@ -51,27 +39,26 @@ MergeReport merge_folder(const CallCluster& call, FolderLogs& folder, Console& c
     return report;
   } catch (const std::runtime_error& error) {
     console.clear();
-    throw std::runtime_error(
-        "not finished: " + std::string(error.what()) + ". Nothing is lost. Run the command again " +
-        (older.empty() ? "when `inkmesh status` shows no problem" : "after the upgrade: " + older));
+    throw std::runtime_error("not finished: " + std::string(error.what()) +
+                             ". Nothing is lost. Run the command again when `inkmesh status` shows no problem");
   }
 }
 
 std::string merge_history(const CallCluster& call, FolderHistory& folder, const MergeReport& logs, Console& console,
-                          const ShowProgress& show, const std::string& older) {
+                          const ShowProgress& show) {
   std::set<Channel> skipped = logs.forked;
   skipped.insert(logs.damaged.begin(), logs.damaged.end());
-  const FolderMerger::Clock clock = real_clock(!older.empty());
+  const FolderMerger::Clock clock = real_clock();
   HistoryMerger merger(call, folder, show, clock, wall_us());
   std::string obstacle = merger.run(skipped);
   console.clear();
   if (obstacle.empty() && merger.strokes() != 0)
     console.say("the cluster has the folder's history of " + counted(merger.strokes(), "stroke"));
-  return obstacle.empty() || older.empty() ? obstacle : older;
+  return obstacle;
 }
 
 std::string some_drawings(const std::set<Channel>& drawings) {
-  return some_of({drawings.begin(), drawings.end()}, drawings.size() >= MergeReport::kNamesMax);
+  return some_of({drawings.begin(), drawings.end()});
 }
 
 }  // namespace inkmesh::cli

@@ -26,8 +26,6 @@
 namespace inkmesh::cli {
 namespace {
 
-using node::NightlyResult;
-
 /// One missed night is a problem by the afternoon.
 constexpr std::uint64_t kNightlyWarnAfterS = 129'600;
 
@@ -52,7 +50,6 @@ class NightlyRun {
       if (attempt([this] { generations_.open(); })) {
         if (is_updated) attempt([this] { save(); });
         attempt([this] { generations_.expire(); });
-        attempt([this] { generations_.require_no_stray(); });
       }
     }
     report();
@@ -146,19 +143,12 @@ class NightlyRun {
                         settings_.token.empty() ? own_admin_token(config) : settings_.token, console_);
       if (!address.call) throw std::runtime_error("no node answers");
       const BackupAnswer cluster = address.call({});
-      const auto age = [this] {
-        node::BackupNotice notice{{}, kNightlyWarnAfterS};
-        if (is_complete_and_saved_) notice.age_s = (monotonic_us() - began_us_) / 1'000'000;
-        return notice;
+      const auto notice = [this, result = failure_ ? *failure_ : generations_.success()] {
+        BackupNotice now{{}, kNightlyWarnAfterS, result};
+        if (is_complete_and_saved_) now.age_s = (monotonic_us() - began_us_) / 1'000'000;
+        return now;
       };
-      tell_nodes(address.call, cluster, age, console_);
-      const NightlyResult result = failure_ ? *failure_ : generations_.success();
-      tell_nodes(
-          address.call, cluster,
-          [result] {
-            return node::BackupNotice{{}, {}, result};
-          },
-          console_);
+      tell_nodes(address.call, cluster, notice, console_);
     } catch (const std::runtime_error& error) {
       console_.warn(std::string("`inkmesh status` will not know of this run: ") + error.what());
     }

@@ -47,8 +47,7 @@ Overlap find_overlap(const CallCluster& call, FolderLogs& folder, const ShowProg
     if (channel == kDeletionsChannel) return;
     const bool is_deleted = std::binary_search(deleted_hashes.begin(), deleted_hashes.end(), channel_hash(channel));
     std::set<Channel>& names = is_deleted ? overlap.deleted : overlap.joined;
-    if (names.size() < MergeReport::kNamesMax && (is_deleted || !folder.heads_of(channel).empty()))
-      names.emplace(drawing_of(channel));
+    if (is_deleted || !folder.heads_of(channel).empty()) names.emplace(drawing_of(channel));
   };
   for (const BackupAnswer::Node& node : call({}).nodes) {
     // The scan lacks the newest drawings, which follow in the feed.
@@ -98,11 +97,6 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
         "numbers. A running machine was cloned or rolled back: see 'A fork' in docs/operating/monitoring.md. Keep " +
         path);
   }
-  if (!report.unfilled.empty()) {
-    console.warn("STROKES MAY BE MISSING in " + some_drawings(report.unfilled) +
-                 ", where the cluster has lost more strokes to damage than it can take back. Copy each from this "
-                 "folder: see 'Restore one drawing or document' in docs/operating/backups.md");
-  }
   if (folder.is_damaged() || !report.damaged.empty()) {
     console.warn("STROKES MAY BE MISSING" + (report.damaged.empty() ? "" : " in " + some_drawings(report.damaged)) +
                  ", because " + path +
@@ -114,7 +108,7 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
     console.warn("STROKES MAY BE MISSING, because no run of this backup was complete. The cluster has all that it has");
     return kCannotTell;
   }
-  if (!report.forked.empty() || !report.unfilled.empty()) return kCannotTell;
+  if (!report.forked.empty()) return kCannotTell;
   if (folder.manifest() && folder.count() == 0) {
     console.warn("NOTHING WAS RESTORED, because " + path +
                  " has no drawings. If it was made after a loss, restore a generation from before the loss");
@@ -134,7 +128,6 @@ class RestoreCommand {
       : arguments_(arguments),
         token_(token_for(arguments.url, arguments.token, arguments.config)),
         call_(call_over_http(arguments.url, token_, console_)),
-        older_(name_older_nodes(arguments.url, token_, console_)),
         cluster_(call_({})),  // a wrong address or token fails before the folder is checked
         show_(interruptible_progress(console_)),
         folder_(arguments.folder, console_, show_) {}
@@ -146,11 +139,10 @@ class RestoreCommand {
  private:
   /// Returns the exit code.
   int restore() {
-    const MergeReport report = merge_folder(call_, folder_, console_, show_, older_);
+    const MergeReport report = merge_folder(call_, folder_, console_, show_);
     strokes_ += report.strokes;
-    const std::string older = nodes_without_history(ask_statuses(arguments_.url, token_));
     // The drawings are whole without their history, so the exit code does not depend on it.
-    if (const std::string obstacle = merge_history(call_, folder_, report, console_, show_, older); !obstacle.empty()) {
+    if (const std::string obstacle = merge_history(call_, folder_, report, console_, show_); !obstacle.empty()) {
       console_.warn("THE HISTORY OF ERASED STROKES WAS NOT RESTORED COMPLETELY, because " + obstacle +
                     ". Keep the folder, and run the command again when that has changed");
     }
@@ -218,7 +210,6 @@ class RestoreCommand {
   Console console_{"restore"};
   const std::string token_;
   const CallCluster call_;
-  const std::string older_;  ///< see older_nodes()
   const BackupAnswer cluster_;
   const ShowProgress show_;
   StoppedStore folder_;

@@ -19,7 +19,6 @@
 #include "base/timer_scale.h"
 #include "cli/admin/status_answers.h"
 #include "cli/backup/merge_command.h"
-#include "cli/backup/node_statuses.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
@@ -95,9 +94,8 @@ class RetireCommand {
     }
     StoppedStore store(folder, node, show_);
     require_same_cluster(store, folder);
-    const MergeReport report = merge_folder(call_, store, console_, show_, older_);
-    const std::string obstacle =
-        merge_history(call_, store, report, console_, show_, nodes_without_history(ask_statuses(url_, token_)));
+    const MergeReport report = merge_folder(call_, store, console_, show_);
+    const std::string obstacle = merge_history(call_, store, report, console_, show_);
     require_proof(report, store, folder);
     if (!obstacle.empty()) {
       throw refusal("it has erased strokes that the cluster may lack, and " + obstacle +
@@ -117,7 +115,7 @@ class RetireCommand {
     store::erase_store(folder);
     console_.say((is_replaced ? "the former store of " + node : node) +
                  " is retired: a quorum has all its strokes, and " + folder + " is erased");
-    if (is_of_service) clear_leftovers(node);
+    if (is_of_service) name_leftovers();
     return kOk;
   }
 
@@ -136,15 +134,7 @@ class RetireCommand {
                    "cluster file on every server, and reload the nodes");
   }
 
-  void clear_leftovers(const NodeId& node) {
-    // The lines that `inkmesh init` of 0.5.0 printed have left a copy of the server's folder in root's home.
-    const std::filesystem::path copy = std::filesystem::path("/root") / node;
-    std::error_code has_no_copy;
-    if (std::filesystem::exists(copy / "versions", has_no_copy) && !std::filesystem::exists("/root/versions") &&
-        std::filesystem::remove(copy / "token.secret")) {
-      std::filesystem::remove(copy / (node + ".key"));
-      console_.say("deleted the secrets in " + copy.string());
-    }
+  void name_leftovers() {
     constexpr const char* backups = "/var/backups/inkmesh";
     console_.say("/etc/inkmesh still has keys and secrets. Delete it before you give this server away");
     std::error_code is_unreadable;
@@ -160,12 +150,6 @@ class RetireCommand {
       throw refusal("in " + some_drawings(report.forked) +
                     ", it has strokes whose numbers the cluster uses for other "
                     "strokes. See 'A fork' in docs/operating/monitoring.md");
-    }
-    if (!report.unfilled.empty()) {
-      throw refusal("in " + some_drawings(report.unfilled) +
-                    ", it has strokes that the cluster has lost to damage and cannot take back. Copy each drawing "
-                    "from the store, and then delete " +
-                    folder + ". See 'Damaged disks' in docs/operating/monitoring.md");
     }
     if (store.is_damaged() || !report.damaged.empty()) {
       throw refusal(
@@ -206,7 +190,6 @@ class RetireCommand {
     }
     url_ = std::move(answer.url);
     call_ = std::move(answer.call);
-    older_ = name_older_nodes(url_, token_, console_);
   }
 
   /// Waits while the nodes hand off their strokes. Any other change waits for the operator.
@@ -269,7 +252,6 @@ class RetireCommand {
   const ShowProgress show_ = interruptible_progress(console_);
   std::string url_;
   std::string token_;
-  std::string older_;  ///< see older_nodes()
   CallCluster call_;
 };
 

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/json_scanner.h"
+#include "base/printable.h"
 #include "config/config_values.h"
 
 namespace inkmesh::cli {
@@ -72,11 +73,21 @@ std::string text_of(std::string_view raw) {
   return json_unescape(value.text).value_or(std::string());
 }
 
-std::string json_mistake(std::string_view json) {
+std::string json_mistake(std::string_view json, std::size_t* line) {
+  constexpr std::size_t shown_bytes_max = 24;
   JsonScanner scanner(json, kAnyDepth);
   JsonSlice value;
   if (scanner.value(value) && scanner.end()) return {};
-  return std::string(scanner.fault()) + " (byte " + std::to_string(scanner.fault_at() + 1) + ")";
+  // An error at the end belongs to the last line that has text.
+  const std::string_view before = json.substr(0, std::min(scanner.fault_at(), json.find_last_not_of(" \t\r\n") + 1));
+  if (line != nullptr) *line += static_cast<std::size_t>(std::count(before.begin(), before.end(), '\n'));
+  const std::string_view rest = json.substr(before.size(), shown_bytes_max);
+  const std::string found = printable(rest.substr(0, rest.find_first_of("\r\n")));
+  const bool is_at_end = scanner.fault_at() == json.size();
+  return scanner.fault() + (" (byte " + std::to_string(before.size() - (before.rfind('\n') + 1) + 1) + ")") +
+         (is_at_end       ? ", but the rest is missing"
+          : found.empty() ? ""
+                          : " at: " + found);
 }
 
 std::string on_one_line(std::string json) {

@@ -1,6 +1,7 @@
 // Splits JSON text into its members and elements without changing their bytes: a stroke's data is printed as it came.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -50,8 +51,8 @@ std::optional<std::vector<std::string_view>> slice_array(std::string_view json);
 /// The characters of a JSON string; empty if the JSON is something else or has half of a surrogate pair.
 std::string text_of(std::string_view raw);
 
-/// Why a text is not a single JSON value; empty if it is one.
-std::string json_mistake(std::string_view json);
+/// Why a text is not a single JSON value; empty if it is one. `line`: is increased by the number of lines before the error.
+std::string json_mistake(std::string_view json, std::size_t* line = nullptr);
 
 /// The same JSON value on one line. JSON allows line ends between its tokens, but not in strings.
 std::string on_one_line(std::string json);

@@ -6,7 +6,6 @@
 #include "access/encoding.h"
 #include "base/cluster_config.h"
 #include "cli/common/json_slice.h"
-#include "cli/common/uncoded_answers.h"
 #include "http_client/request.h"
 #include "inkmesh/problem_codes.h"
 
@@ -89,9 +88,7 @@ std::string HttpAnswer::message() const {
 
 std::optional<ProblemCode> HttpAnswer::problem() const {
   const auto error = slice_object(body);
-  if (!error) return std::nullopt;
-  const std::string name = error->text("problem");
-  return name.empty() ? recognize_refusal(status, error->text("message")) : problem_named(name);
+  return error ? problem_named(error->text("problem")) : std::nullopt;
 }
 
 std::string refusal_of(const HttpAnswer& answer, const std::string& url, const std::string& action,
@@ -103,8 +100,7 @@ std::string refusal_of(const HttpAnswer& answer, const std::string& url, const s
   if (answer.status != 404 && answer.status != 405) {
     return "the node answers with HTTP status " + std::to_string(answer.status) + reason;
   }
-  return without_secrets(url) + " cannot " + action +
-         ": it is not the client address of a node, or its release of inkmesh is too old" + reason;
+  return without_secrets(url) + " cannot " + action + ": it is not the client address of a node" + reason;
 }
 
 HttpAnswer http_get(const NodeUrl& url, const std::string& target, milliseconds timeout, const std::string& token,

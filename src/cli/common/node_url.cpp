@@ -81,12 +81,10 @@ std::optional<NodeUrl> url_of(const UrlParts& parts) {
     c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   const bool tls = scheme == "https://" || scheme == "wss://";
   if (!tls && !scheme.empty() && scheme != "http://" && scheme != "ws://") return std::nullopt;
-  const std::string& host = parts.host_and_port;
-  const bool has_port = host.find(':') != std::string::npos && host.back() != ']';
-  const auto address = config::parse_address(has_port ? host : host + (tls ? ":443" : ":80"));
-  if (!address) return std::nullopt;
-  NodeUrl url(*address, tls, as_prefix(parts.path));
-  url.may_use_proxy = !is_this_machine(*address);
+  const auto server = config::split_url((tls ? "https://" : "http://") + parts.host_and_port);
+  if (!server) return std::nullopt;
+  NodeUrl url(server->address, tls, as_prefix(parts.path));
+  url.may_use_proxy = !is_this_machine(url.address);
   append_percent_decoded(url.login, parts.login);
   if (!url.login.empty() && parts.login.find(':') == std::string::npos) url.login += ':';
   return url;

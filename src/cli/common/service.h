@@ -1,4 +1,4 @@
-// The systemd service of a node, as the package installs it. Its process may be one of an earlier release.
+// The systemd service of a node, as the package installs it.
 #pragma once
 
 #include <sys/types.h>

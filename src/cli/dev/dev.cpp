@@ -32,6 +32,7 @@
 #include "base/text.h"
 #include "cli/common/archive.h"
 #include "cli/common/node_client.h"
+#include "cli/common/private_file.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "cli/dev/dev_controls.h"
@@ -413,15 +414,9 @@ class Supervisor {
   }
 
   void write_config() const {
-    const std::string fresh = config_path_ + ".new";
-    std::ofstream out(fresh, std::ios::binary | std::ios::trunc);
-    out << "# Written by inkmesh dev at each start. This command starts a single node:\n"
-        << "#     " << start_command(cluster_.nodes.back().id) << "\n"
-        << config::to_yaml(cluster_);
-    out.close();
-    std::error_code error;
-    if (out) std::filesystem::rename(fresh, config_path_, error);
-    if (!out || error) throw std::runtime_error(config_path_ + ": cannot be written");
+    write_private_file(config_path_,
+                       "# Written by inkmesh dev at each start. This command starts a single node:\n#     " +
+                           start_command(cluster_.nodes.back().id) + "\n" + config::to_yaml(cluster_));
   }
 
   /// An earlier start with this folder had more nodes. They hand over their strokes, as in a real cluster.

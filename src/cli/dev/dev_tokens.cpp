@@ -6,8 +6,6 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <iomanip>
-#include <sstream>
 #include <stdexcept>
 
 #include "access/openssl.h"
@@ -16,7 +14,7 @@
 #include "base/clock.h"
 #include "base/descriptor.h"
 #include "base/json_writer.h"
-#include "node/process/process.h"
+#include "cli/common/private_file.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -48,10 +46,7 @@ AuthSettings dev_auth(const std::string& secret_file, bool signs_in) {
 }
 
 void make_secret(const std::string& path) {
-  std::ostringstream secret;
-  for (int i = 0; i < 4; ++i)
-    secret << std::hex << std::setfill('0') << std::setw(16) << node::random_bits();
-  const std::string text = secret.str() + '\n';
+  const std::string text = random_secret();
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file && errno == EEXIST) return;
   if (!file || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()))

@@ -56,7 +56,7 @@ struct ReadDocument {
 
 std::string refusal_text(const HttpAnswer& answer, const ChannelArguments& arguments) {
   if (answer.status == 404)
-    return without_secrets(arguments.url) + " has no documents: its release of inkmesh is too old, or it is not a node";
+    return without_secrets(arguments.url) + " has no documents: it is not the client address of a node";
   const std::string message = answer.message();
   return "the node refuses this: " + (message.empty() ? "HTTP status " + std::to_string(answer.status) : message);
 }

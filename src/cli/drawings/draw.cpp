@@ -22,6 +22,7 @@
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
 #include "cli/common/terminal.h"
+#include "cli/common/text_input.h"
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
@@ -48,7 +49,7 @@ bool is_blank(std::string_view text) {
 
 }  // namespace
 
-StrokeSource::StrokeSource(const std::string& path) : name_(path == "-" ? "standard input" : path), decoder_(name_) {
+StrokeSource::StrokeSource(const std::string& path) : name_(path == "-" ? "standard input" : path) {
   file_ = Descriptor(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat info {};
   if (!file_ || ::fstat(file_.get(), &info) != 0) throw UsageError(name_ + ": " + std::strerror(errno));
@@ -84,15 +85,13 @@ void StrokeSource::read_some() {
   if (got == 0) {
     input_ended_ = true;
     if (is_picture_) throw OtherDrawing(std::move(text_));
-    decoder_.end(text_);
+    text_ += decoder_.take({}, true);
     return;
   }
   if (read_bytes_ == 0) is_picture_ = is_png(bytes);
-  if (is_picture_) {
-    text_ += bytes;
-  } else {
-    decoder_.take(bytes, text_);
-  }
+  text_ += is_picture_ ? std::string(bytes) : decoder_.take(bytes, false);
+  // A file in another encoding is refused before its first stroke is drawn. The JSON scanner checks later parts.
+  if (read_bytes_ == 0 && !is_picture_) text_of_file(std::string_view(text_).substr(0, text_.rfind('\n') + 1), name_);
   read_bytes_ += bytes.size();
   if (text_.size() > kValueBytesMax) refuse("a value over 64 MiB");
 }
@@ -130,7 +129,7 @@ void StrokeSource::take_whole() {
 /// `json` begins in the line `line_`.
 void StrokeSource::take_value(std::string_view json) {
   has_begun_ = true;
-  if (const std::string mistake = mistake_in_line(json); !mistake.empty()) refuse("not JSON: " + mistake);
+  if (const std::string mistake = json_mistake(json); !mistake.empty()) refuse("not JSON: " + mistake);
   const auto object = slice_object(json);
   if (object && object->text("format") == kDrawingFormat) refuse("an exported drawing. 'inkmesh import' draws it");
   if (is_scene(json))

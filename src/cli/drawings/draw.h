@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "base/descriptor.h"
-#include "cli/common/text_input.h"
+#include "base/unicode_text.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::cli {
@@ -34,7 +34,7 @@ class StrokeSource {
   explicit StrokeSource(const std::string& path);
 
   /// The next stroke's data; nothing if none is available now. Throws UsageError with the line's number for invalid
-  /// JSON, for another encoding than those of TextDecoder, and for more than 64 KiB. Throws OtherDrawing.
+  /// JSON, for another encoding than UTF-8 and UTF-16, and for more than 64 KiB. Throws OtherDrawing.
   std::optional<std::string> next();
 
   /// True after the last stroke.

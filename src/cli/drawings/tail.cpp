@@ -66,11 +66,6 @@ EarlierPage earlier_page_of(const Channel& channel, const HttpAnswer& answer) {
   const auto strokes = body ? slice_array(body->raw("strokes")) : std::nullopt;
   if (!body || !strokes)
     throw std::runtime_error("the answer with HTTP status " + std::to_string(answer.status) + " has no strokes");
-  if (body->raw("before").empty()) {
-    throw std::runtime_error(
-        "the node is of release 0.5.0 or earlier and ignores --before. Ask an upgraded node, or leave out --last and "
-        "--before to print all strokes");
-  }
   EarlierPage page{{}, strokes->size(), body->text("before"), body->flag("complete")};
   for (const std::string_view raw : *strokes) {
     if (const auto stroke = slice_object(raw)) page.lines += line_of_stroke(channel, *stroke);
@@ -205,8 +200,6 @@ void ChannelReader::take_subscribed(const JsonObject& message, ReaderNews& news)
     if (mode == "full" && has_cursor() && !cursor_.empty()) {
       news.note = "the strokes are repeated from the first one, because the cursor is too long or unknown to the node";
     }
-    if (mode == "full" && !has_cursor() && start_.kind == ReaderStart::Kind::last)
-      news.note = "all strokes follow, because the node is of release 0.4.0 or earlier and ignores --last";
     if (mode == "last" && !message.raw("before").empty()) news.note = how_to_scroll_back(message.text("before"));
     cursor_ = *cursor;
     news.from_start = mode != "delta";

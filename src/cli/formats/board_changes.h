@@ -1,4 +1,4 @@
-// The changes of an import on a board, so that it shows a drawing of Excalidraw. web/excalidraw/README.md has the format.
+// The changes of an import on a board, so that it shows a drawing of Excalidraw. web/packages/excalidraw/README.md has the format.
 #pragma once
 
 #include <cstddef>

@@ -273,7 +273,7 @@ DrawingContent read_drawing_file(std::string_view text, const std::string& name)
     }
     strokes.push_back(stroke ? stroke->raw("data") : std::string_view{});
     if (!stroke) {
-      const std::string mistake = mistake_in_line(line);
+      const std::string mistake = json_mistake(line);
       mistakes.add(place, "expected a JSON object, found " + (mistake.empty() ? shown(line) : "no JSON: " + mistake));
     } else if (const std::string mistake = data_mistake(strokes.back()); !mistake.empty()) {
       mistakes.add(place, "data: " + mistake);

@@ -1,5 +1,5 @@
 // What a board shows of an element. An import stores elements as the file has them, and each page repairs them with
-// web/excalidraw/repair.js. This predicts the outcome, so that the import can report it.
+// web/packages/excalidraw/repair.js. This predicts the outcome, so that the import can report it.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Where and why a file is not JSON: merges leave conflict markers, copies are cut off, downloads bring another file.
+// Errors in the JSON and SVG files that commands read, with their lines.
 #pragma once
 
 #include <cstddef>
@@ -9,9 +9,6 @@ namespace inkmesh::cli {
 
 /// The number of the line of `text` in which `part` begins, from 1. `part` refers to `text`.
 std::size_t line_number(std::string_view text, std::string_view part);
-
-/// Why a single line is not one JSON value, with the likely cause and what to do; empty if it is one.
-std::string mistake_in_line(std::string_view line);
 
 /// For a text that should be one JSON value on any number of lines. Throws UsageError if it is not:
 /// `plan.excalidraw:12: not JSON: …`. `name`: of the file. `lines_before`: those of the file before the text.

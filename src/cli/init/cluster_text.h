@@ -11,7 +11,7 @@
 namespace inkmesh::cli::setup {
 
 inline constexpr const char* kInstalledSecret = "/etc/inkmesh/token.secret";
-/// Of new clusters. Those of 0.5.0 have 9090, which Prometheus uses too.
+/// Of new clusters. Older folders have 9090, which Prometheus uses too.
 constexpr std::uint16_t kAdminPort = 11081;
 
 /// A cluster file whose list of nodes is still empty.

@@ -19,7 +19,7 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-/// A healthy node of two, as release 0.3.0 answers. `members` and `of_peer` replace members of the status and of its peer.
+/// A healthy node of two. `members` and `of_peer` replace members of the status and of its peer.
 NodeAnswer answer(const std::string& id, const std::string& members = {}, const std::string& of_peer = {}) {
   const std::string other = id == "ws1" ? "ws2" : "ws1";
   const auto more = [](const std::string& text) { return text.empty() ? "" : "," + text; };
@@ -77,10 +77,12 @@ TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
 }
 
 TEST(Verdict, ANodeThatHasAnsweredNeedsNoStart) {
-  const NodeAnswer first = answer("ws1", R"("problems":["ws2 does not answer other nodes. Start ws2","ws2 is full"])");
+  const NodeAnswer first = answer("ws1", R"("problems":["ws2 does not answer other nodes. Start ws2","ws2 is full"],)"
+                                         R"("problem_codes":["peer_down","store_full"],"problem_peers":["ws2","ws2"])");
   const NodeAnswer second =
       answer("ws2", R"("problems":["ws1 has not been reached by other nodes since they started. Start ws1",)"
-                    R"("ws3 does not answer other nodes. Start ws3"])");
+                    R"("ws3 does not answer other nodes. Start ws3"],)"
+                    R"("problem_codes":["peer_not_reached","peer_down"],"problem_peers":["ws1","ws3"])");
   EXPECT_THAT(judge({first}).problems, ElementsAre(EndsWith("Start ws2"), "ws2 is full"));
   EXPECT_THAT(judge({first, second}).problems,
               ElementsAre("ws2 is full", EndsWith("Start ws3"),
@@ -111,11 +113,10 @@ TEST(Verdict, RewordingATextChangesNoVerdict) {
   }
 }
 
-TEST(Verdict, TheNoteAboutLostDisksGetsTheAddressAndIsThereOnceInAMixedCluster) {
-  const std::string notes = R"("notes":["STROKES MAY BE MISSING: give-up URL --disk-loss","Ask URL again"])";
-  const Verdict verdict =
-      judge({answer("ws1", notes), answer("ws2", notes + R"(,"note_codes":["disk_loss","open_to_all"])")},
-            KeyRotation::tolerated, "http://a");
+TEST(Verdict, TheNoteAboutLostDisksGetsTheAddressAndIsThereOnce) {
+  const std::string notes = R"("notes":["STROKES MAY BE MISSING: give-up URL --disk-loss","Ask URL again"],)"
+                            R"("note_codes":["disk_loss","open_to_all"])";
+  const Verdict verdict = judge({answer("ws1", notes), answer("ws2", notes)}, KeyRotation::tolerated, "http://a");
   EXPECT_TRUE(verdict.has_disk_loss);
   EXPECT_THAT(verdict.notes, ElementsAre(EndsWith("give-up http://a --disk-loss"), "Ask URL again"));
 }

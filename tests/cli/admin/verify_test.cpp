@@ -161,7 +161,7 @@ TEST(VerifyCommand, ExplainsRefusals) {
     }
     return std::string("accepted");
   };
-  EXPECT_THAT(refusal("404 Not Found"), HasSubstr("its release of inkmesh is too old"));
+  EXPECT_THAT(refusal("404 Not Found"), HasSubstr("it is not the client address of a node"));
   EXPECT_THAT(refusal("401 Unauthorized"), HasSubstr("--token names it (why)"));
   EXPECT_THAT(refusal("403 Forbidden"), HasSubstr("the right admin"));
 }

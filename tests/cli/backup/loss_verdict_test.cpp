@@ -76,14 +76,4 @@ TEST(LossVerdict, AStoreEndsItOnlyIfEveryLostStrokeWasOnItsNode) {
   EXPECT_NE(why_loss_remains({"ws1", true}, 14, {{}, 2}), "");
 }
 
-TEST(OlderNodes, AreKnownByTheirReleaseOrByAPeerThatRefusesThem) {
-  const std::string peers = R"("peers":[{"id":"ws4","other_mesh_version":7},{"id":"ws5","other_mesh_version":99}])";
-  EXPECT_EQ(older_nodes(statuses_of({R"({"node":"ws1","version":"0.5.0"})", R"({"node":"ws2","version":"1.0.0"})"})),
-            "");
-  EXPECT_EQ(older_nodes(statuses_of({R"({"node":"ws2","version":"0.4.0"})"})), "ws2 runs a release before 0.5.0");
-  EXPECT_EQ(older_nodes(statuses_of(
-                {R"({"node":"ws1","version":"1.0.0",)" + peers + "}", R"({"node":"ws2","version":"0.3.0"})"})),
-            "ws2, ws4 run a release before 0.5.0");
-}
-
 }  // namespace inkmesh::cli::loss_verdict_test

@@ -57,13 +57,12 @@ TEST(NightlyGenerations, ARepositoryBelowAnUnmountedShareIsFound) {
   EXPECT_EQ(missing_mount("/var/backups", expected, {}), "");
 }
 
-TEST(NightlyResult, ReachesANodeAndItsDisk) {
-  const auto notice = node::backup_notice_in(node::question_with({{}, {}, node::NightlyResult::not_expired}));
+TEST(NightlyResult, IsStoredInTheRecord) {
   node::BackupRecord record{"cluster", 5, 60};
-  record.take(notice.value(), 100);
+  record.take({{}, {}, NightlyResult::not_expired}, 100);
   record = node::BackupRecord::decode(record.entry().value);
   EXPECT_EQ(std::tuple(record.time_s, record.warn_after_s, record.nightly_s, record.nightly),
-            std::tuple(5U, 60U, 100U, node::NightlyResult::not_expired));
+            std::tuple(5U, 60U, 100U, NightlyResult::not_expired));
   EXPECT_FALSE(node::nightly_failure("of_a_later_release").empty());
   record.take({{}, 0}, 200);
   EXPECT_EQ(record.nightly_s, 0U) << "--warn-after never";

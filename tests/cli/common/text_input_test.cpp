@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/unicode_text.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli::text_input_test {
@@ -24,11 +25,11 @@ std::string swapped(std::string text) {
 
 /// The text when the bytes arrive one by one.
 std::string decoded(const std::string& bytes) {
-  TextDecoder decoder("a.jsonl");
+  TextDecoder decoder;
   std::string text;
   for (const char byte : bytes)
-    decoder.take(std::string_view(&byte, 1), text);
-  decoder.end(text);
+    text += decoder.take(std::string_view(&byte, 1), false);
+  text += decoder.take({}, true);
   EXPECT_EQ(text, text_of_file(bytes, "a.jsonl"));
   return text;
 }
@@ -58,19 +59,17 @@ TEST(TextDecoder, ReadsShortFiles) {
   EXPECT_EQ(decoded("\xFF\xFE"), "");
 }
 
-TEST(TextDecoder, HalfOfASurrogatePairBecomesAMark) {
+TEST(TextDecoder, HalfOfACharacterBecomesAMark) {
+  EXPECT_EQ(decoded("\xFF\xFE{\0}"s), "{\xEF\xBF\xBD");
   EXPECT_EQ(decoded("\xFF\xFE\x3D\xD8!\0\x3D\xD8"s), "\xEF\xBF\xBD!\xEF\xBF\xBD");
 }
 
-TEST(TextDecoder, NamesOtherEncodingsAndWhatToDo) {
-  EXPECT_EQ(refusal_of("1\n2\n\"\xE4\"\n"),
-            "a.jsonl: line 3 is not UTF-8, and probably \"ANSI\" (Windows-1252). Save the file again with the encoding "
-            "UTF-8");
-  EXPECT_EQ(refusal_of("\xFF\xFE\0\0{\0\0\0"s), "a.jsonl: is UTF-32. Save it as UTF-8");
-  EXPECT_EQ(refusal_of("\x1F\x8B\x08\0more"s),
-            "a.jsonl: is compressed. 'gunzip < FILE' returns its text, also for a pipe");
-  EXPECT_EQ(refusal_of("\xFF\xFE{\0}"s),
-            "a.jsonl: is UTF-16 and ends within a character: a part of the file is missing");
+TEST(TextDecoder, OtherEncodingsAreRefusedWithTheirLine) {
+  const std::string cause = ": not text in UTF-8 or UTF-16. Save the file as UTF-8, or unpack it if it is compressed";
+  EXPECT_EQ(refusal_of("1\n2\n\"\xE4\"\n"), "a.jsonl:3" + cause);
+  for (const std::string& bytes :
+       {"\xFF\xFE\0\0{\0\0\0"s, "\0\0\xFE\xFF\0\0\0{"s, "{\0\0\0"s, "\x1F\x8B\x08\0more"s, "PK\x03\x04\x14\0"s})
+    EXPECT_EQ(refusal_of(bytes), "a.jsonl:1" + cause);
 }
 
 }  // namespace

@@ -62,8 +62,8 @@ TEST(DeleteCommand, ARefusalSaysWhatToDo) {
             "the node wants a valid token with the right admin: --token names it (the token has expired)");
   EXPECT_THAT(refusal_of(403, "no"),
               HasSubstr("this token may not delete drawing_demo: it needs the right admin (no)"));
-  EXPECT_THAT(refusal_of(404, "there is nothing at this address"), HasSubstr("its release of inkmesh is too old"));
-  EXPECT_THAT(refusal_of(405, ""), HasSubstr("its release of inkmesh is too old"));
+  EXPECT_THAT(refusal_of(404, "there is nothing at this address"), HasSubstr("it is not the client address of a node"));
+  EXPECT_THAT(refusal_of(405, ""), HasSubstr("it is not the client address of a node"));
   EXPECT_EQ(refusal_of(500, "broken"), "the node answers with HTTP status 500 (broken)");
 }
 

@@ -185,13 +185,13 @@ TEST_F(StrokeSourceTest, ReadsLongFiles) {
 }
 
 TEST_F(StrokeSourceTest, RefusalsHaveTheLineNumber) {
-  EXPECT_EQ(refusal_of("1\n{\"a\":}\n"), ":2: not JSON: expected a value (byte 6)");
+  EXPECT_EQ(refusal_of("1\n{\"a\":}\n"), ":2: not JSON: expected a value (byte 6) at: }");
   EXPECT_EQ(refusal_of("1\n\"" + std::string(70'000, 'x') + "\"\n"), ":2: a stroke of 70002 bytes; at most 65536");
-  EXPECT_EQ(refusal_of("{\n\"n\": 1\n"),
-            ":2: not JSON: expected ',' or '}' (byte 7). The value is not finished: its end is missing");
-  EXPECT_THAT(refusal_of("\n[\n1,\n<<<<<<< HEAD\n2\n]"), StartsWith(":4: not JSON: a conflict marker"));
-  EXPECT_THAT(refusal_of("<<<<<<< HEAD\n1\n"), StartsWith(":1: not JSON: a conflict marker"));
-  EXPECT_THAT(refusal_of("{\"n\":\n{\"n\":2}\n{\"n\":3}\n"), StartsWith(":1: not JSON"));
+  EXPECT_EQ(refusal_of("{\n\"n\": 1\n"), ":2: not JSON: expected ',' or '}' (byte 7), but the rest is missing");
+  EXPECT_THAT(refusal_of("\n[\n1,\n<<<<<<< HEAD\n2\n]"),
+              StartsWith(":4: not JSON: expected a value (byte 1) at: <<<<<<< HEAD"));
+  EXPECT_THAT(refusal_of("<<<<<<< HEAD\n1\n"), StartsWith(":1: not JSON: expected a value (byte 1) at: <<<<<<< HEAD"));
+  EXPECT_THAT(refusal_of("{\"n\":\n{\"n\":2}\n{\"n\":3}\n"), StartsWith(":3: not JSON"));
   EXPECT_THAT(refusal_of("\n[\n1,\n\"" + std::string(70'000, 'x') + "\"]"), StartsWith(":4: a stroke of 70002 bytes"));
   EXPECT_THAT(refusal_of("1\n" + std::string(99, '[') + std::string(99, ']')), StartsWith(":2: expected at most"));
 }
@@ -221,8 +221,8 @@ TEST_F(StrokeSourceTest, ReadsWhatWindowsSaves) {
   using namespace std::string_literals;
   EXPECT_EQ(strokes_of("\xEF\xBB\xBF\r\n1\r\n\"\xC3\xA4\"\r\n"), (Strokes{"1", "\"\xC3\xA4\""}));
   EXPECT_EQ(strokes_of("\xFF\xFE\"\0\xE4\0\"\0\n\0"s), (Strokes{"\"\xC3\xA4\""}));
-  EXPECT_EQ(refusal_of("1\n\"\xE4\"\n"),
-            ": line 2 is not UTF-8, and probably \"ANSI\" (Windows-1252). Save the file again with the encoding UTF-8");
+  EXPECT_THAT(refusal_of("1\n\"\xE4\"\n"), StartsWith(":2: not text in UTF-8 or UTF-16"));
+  EXPECT_THAT(refusal_of("1\n\"\xE4\""), StartsWith(":2: not JSON: a string that is not UTF-8"));
 }
 
 TEST_F(StrokeSourceTest, RefusesExportedDrawings) {

@@ -87,7 +87,6 @@ TEST(ChannelReader, AsksForTheNewestStrokesOnceAndSaysIfTheNodeSendsAll) {
   EXPECT_EQ(reader.subscribe_message(), R"({"type":"subscribe","id":1,"channel":"c","last":20})");
   EXPECT_EQ(reader.take(subscribed("last", R"({"ws1~5k2m9x1q":41})")).note, "");
   EXPECT_EQ(reader.subscribe_message(), R"({"type":"subscribe","id":1,"channel":"c","cursor":{"ws1~5k2m9x1q":41}})");
-  EXPECT_THAT(ChannelReader("c", start).take(subscribed("full", "{}")).note, testing::HasSubstr("ignores --last"));
 }
 
 TEST(ChannelReader, ATooLongCursorIsNotSent) {

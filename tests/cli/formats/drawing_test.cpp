@@ -142,7 +142,7 @@ TEST(ReadDrawingFile, NamesLineFieldAndWhatWasExpected) {
   EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":1}\n{\"dota\":1}\n7\n{\"data\":}\n"),
             "f:3: data: expected the data of a stroke, found nothing\n"
             "f:4: expected a JSON object, found 7\n"
-            "f:5: expected a JSON object, found no JSON: expected a value (byte 9)");
+            "f:5: expected a JSON object, found no JSON: expected a value (byte 9) at: }");
   EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":\"" + std::string(70'000, 'x') + "\"}"),
             "f:2: data: expected at most 65536 bytes, found 70002");
   EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":" + std::string(65, '[') + std::string(65, ']') + "}"),
