@@ -4,7 +4,7 @@
   bench/old_drawings.py FOLDER --fill-with OLD_PROGRAM    fills the store in FOLDER through a node of that program, and measures
   bench/old_drawings.py FOLDER                            measures again
 
-Ten million drawings take 7 GB on the disk. Release 0.1.0 needs ten minutes and 9 GB of memory for them.
+Ten million drawings take 7 GB on the disk.
 """
 
 import argparse

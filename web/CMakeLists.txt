@@ -14,17 +14,14 @@ add_custom_command(
   COMMENT "Installing web/'s npm packages"
   VERBATIM)
 
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS board/* boards/* client/* common/* encrypted/* excalidraw/* history/* mesh/* pad/*
-     released/* socketio/* text/*)
-list(FILTER sources EXCLUDE REGEX /client/built/)
-file(GLOB for_back_ends CONFIGURE_DEPENDS python/*.py server/*)
-list(APPEND sources ${for_back_ends})
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS packages/* pages/*)
+list(FILTER sources EXCLUDE REGEX /__pycache__/)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cpp)
 add_custom_command(
   OUTPUT ${embedded}
   # --no-opt: TypeScript and terser are done before V8 gains from optimizing them, which doubles the processor time.
   COMMAND ${NODE_PROGRAM} --no-opt ${CMAKE_CURRENT_SOURCE_DIR}/build.mjs ${CMAKE_CURRENT_BINARY_DIR}/files ${embedded}
-  DEPENDS ${installed} build.mjs embed.mjs keep_release.mjs licenses.mjs pack.mjs small_script.mjs released_packages.json ../package.json ../LICENSE
+  DEPENDS ${installed} build.mjs embed.mjs licenses.mjs pack.mjs small_script.mjs released_packages.json ../package.json ../LICENSE
           browsers.mjs pack_socketio.mjs pdfjs.mjs policy.mjs without_eval.mjs ${sources}
   COMMENT "Bundling the pages"
   VERBATIM)

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { ESBUILD_TARGETS, OLDEST, lowerStyles } from './browsers.mjs';
 import { embed, WHOLE } from './embed.mjs';
-import { addReleased } from './keep_release.mjs';
 import { licensesOf, subsettingLicenses } from './licenses.mjs';
 import { PACKAGE_NAMES, pack } from './pack.mjs';
 import { bundlePdfjs, pdfjsLicenses } from './pdfjs.mjs';
@@ -17,8 +16,8 @@ import { withoutEval } from './without_eval.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 
-/** Each page is a folder with an index.html, which refers to the page's other files by their names in that folder. */
-const PAGES = { board: 'index.html', boards: 'boards.html', mesh: 'mesh.html', pad: 'pad.html', text: 'text.html' };
+/** Each page is a folder of pages/ with an index.html, which refers to the page's other files by their names in that folder. */
+const PAGES = { board: 'index.html', start: 'boards.html', mesh: 'mesh.html', pad: 'pad.html', text: 'text.html' };
 /** The page of encrypted boards is the same as that of others. */
 const ENCRYPTED = 'encrypted.html';
 
@@ -83,14 +82,14 @@ const ownColors = {
 };
 
 const LATER_BYTES_MAX = 100_000;
-const LATER_PART = path.join(here, 'common/later_part.js');
+const LATER_PART = path.join(here, 'pages/common/later_part.js');
 
 /** Each `import()` of the page goes through common/later_part.js, and the page's script ends with an event for common/start_notice.js. */
 const laterParts = {
   name: 'later-parts',
   setup({ onLoad }) {
     onLoad({ filter: /\.m?jsx?$/ }, async ({ path: file }) => {
-      const end = /^\w+\/main\.jsx?$/.test(path.relative(here, file))
+      const end = /^pages\/\w+\/main\.jsx?$/.test(path.relative(here, file))
         ? `\n;dispatchEvent(new Event('page_started'));`
         : '';
       const loader = file.endsWith('.jsx') ? 'jsx' : 'js';
@@ -122,7 +121,7 @@ const ofPages = {
   conditions: ['production'],
   jsx: 'automatic',
   define: { 'process.env.NODE_ENV': '"production"', 'globalThis.PDFJS_FOLDER': JSON.stringify(pdfjs.folder) },
-  alias: { 'inkmesh-client': './client/inkmesh.js' },
+  alias: { 'inkmesh-client': './packages/client/inkmesh.js' },
   plugins: [ownFonts, ownColors, laterParts, lowerStyles],
 };
 
@@ -131,15 +130,15 @@ const ofPages = {
  * the bundled files.
  */
 async function bundlePage(name, target, folder) {
-  const html = await readFile(path.join(here, name, 'index.html'), 'utf8');
+  const html = await readFile(path.join(here, 'pages', name, 'index.html'), 'utf8');
   const references = [...html.matchAll(/(?:href|src)="([\w.-]+\.\w+)"/g)].map(([, file]) => file);
   const { metafile } = await build({
     ...ofPages,
     splitting: true,
     metafile: true,
-    entryPoints: [...new Set(references)].map((file) => path.join(name, file)),
+    entryPoints: [...new Set(references)].map((file) => path.join('pages', name, file)),
     outdir: folder,
-    outbase: name,
+    outbase: `pages/${name}`,
     entryNames: 'assets/[name]-[hash]',
     chunkNames: 'assets/[name]-[hash]',
     assetNames: 'assets/[name]-[hash]',
@@ -148,7 +147,7 @@ async function bundlePage(name, target, folder) {
   const bundled = new Map();
   for (const [output, { entryPoint, inputs }] of Object.entries(metafile.outputs)) {
     const source = entryPoint ?? Object.keys(inputs)[0];
-    if (source) bundled.set(path.relative(name, source), path.relative(folder, path.resolve(here, output)));
+    if (source) bundled.set(path.relative(`pages/${name}`, source), path.relative(folder, path.resolve(here, output)));
   }
   const named = html
     .replace(/(href|src)="([\w.-]+\.\w+)"/g, (_, kind, file) => `${kind}="${bundled.get(file)}"`)
@@ -185,7 +184,7 @@ function linksToScripts(outputs, folder) {
   const later = withImports(
     outputs,
     own,
-    (_, source) => !/\/(locales|languages)\/|qr_code|pdf\/add_pdf|boards\/duplicate|browser-fs-access/.test(source),
+    (_, source) => !/\/(locales|languages)\/|qr_code|pdf\/add_pdf|list\/duplicate|browser-fs-access/.test(source),
   ).filter((file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX);
   const link = (rel) => (file) =>
     `    <link rel="${rel}" href="${path.relative(folder, path.resolve(here, file))}" />\n`;
@@ -199,14 +198,14 @@ async function wholePage(name, html) {
   const contentOf = async (file) => {
     const { outputFiles } = await build({
       ...ofPages,
-      entryPoints: [path.join(name, file)],
+      entryPoints: [path.join('pages', name, file)],
       outdir: here,
       write: false,
       loader: { '.woff2': 'dataurl' },
     });
     return outputFiles[0].text.replaceAll('<!--', '<\\!--'); // it would change the meaning of the next end tag
   };
-  const icon = (await readFile(path.join(here, name, 'icon.svg'))).toString('base64');
+  const icon = (await readFile(path.join(here, 'pages', name, 'icon.svg'))).toString('base64');
   const [, style] = html.match(/<link rel="stylesheet" href="([^"]+)" \/>/);
   const [, script] = html.match(/<script type="module" src="([^"]+)"><\/script>/);
   const [css, js] = [await contentOf(style), await contentOf(script)];
@@ -230,10 +229,10 @@ async function finished(name, html) {
     });
     return `<script>${outputFiles[0].text.trim()}</script>\n    `;
   };
-  const notice = await scriptOf('common/start_notice.js', 'es5');
-  const repair = await scriptOf('common/address_repair.js', common.target);
-  const reload = await scriptOf('common/whole_page.js', common.target);
-  const unlock = await scriptOf('common/frozen_page.js', common.target);
+  const notice = await scriptOf('pages/common/start_notice.js', 'es5');
+  const repair = await scriptOf('pages/common/address_repair.js', common.target);
+  const reload = await scriptOf('pages/common/whole_page.js', common.target);
+  const unlock = await scriptOf('pages/common/frozen_page.js', common.target);
   const title = html.indexOf('<title>');
   // The notice precedes the policy, because browsers that know no hashes, such as Safari 9, would block it.
   return html.slice(0, title) + notice + withPolicy(name, repair + reload + unlock + html.slice(title));
@@ -246,31 +245,25 @@ async function bundle(folder) {
   const bundled = [...pdfjs.inputs];
   for (const [name, target] of Object.entries(PAGES)) bundled.push(...(await bundlePage(name, target, folder)));
   for (const part of ['', WHOLE]) await cp(path.join(folder, part, PAGES.board), path.join(folder, part, ENCRYPTED));
-  const fonts = await readFile(path.join(here, 'board/fonts_license.txt'), 'utf8');
+  const fonts = await readFile(path.join(here, 'pages/board/fonts_license.txt'), 'utf8');
   const licenses = await licensesOf(bundled, here, [...(await pdfjsLicenses()), ...(await subsettingLicenses(here))]);
   await writeFile(path.join(folder, 'licenses.txt'), `${licenses}\n\n${fonts}`);
   await mkdir(path.join(folder, pdfjs.folder));
   for (const [name, bytes] of pdfjs.files) await writeFile(path.join(folder, pdfjs.folder, name), bytes);
   await cp(FONTS, path.join(folder, 'assets/fonts'), { recursive: true, filter: (file) => !LEFT_OUT.test(file) });
-  await build({ ...common, entryPoints: { inkmesh: 'client/inkmesh.js' }, outdir: folder });
-  const worker = { entryPoints: { offline: 'common/offline_worker.js' }, format: 'iife', minify: true };
+  await build({ ...common, entryPoints: { inkmesh: 'packages/client/inkmesh.js' }, outdir: folder });
+  const worker = { entryPoints: { offline: 'pages/common/offline_worker.js' }, format: 'iife', minify: true };
   await build({ ...common, ...worker, outdir: folder });
-  await cp(path.join(here, 'python/inkmesh.py'), path.join(folder, 'inkmesh.py'));
+  await cp(path.join(here, 'packages/python/inkmesh.py'), path.join(folder, 'inkmesh.py'));
 }
 
-/**
- * Writes the npm packages, and links to them: under their names without a version, and under that of the next release, unless a release
- * has this name already.
- */
+/** Writes the npm packages, and links to them: under their names without a version, and under that of the next release. */
 async function addPackages(folder) {
   for (const name of PACKAGE_NAMES) {
     const { file, plain, bytes } = await pack(name);
     await writeFile(path.join(folder, file), bytes);
-    for (const link of [`inkmesh-${name}.tgz`, plain]) {
-      await symlink(file, path.join(folder, link)).catch((error) => {
-        if (error.code !== 'EEXIST') throw error;
-      });
-    }
+    await symlink(file, path.join(folder, `inkmesh-${name}.tgz`));
+    if (plain !== file) await symlink(file, path.join(folder, plain));
   }
 }
 
@@ -280,6 +273,5 @@ if (!folder) {
   process.exit(2);
 }
 await bundle(path.resolve(folder));
-await addReleased(path.resolve(folder));
 await addPackages(path.resolve(folder));
 if (target) await embed(path.resolve(folder), path.resolve(target));

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { filesBelow } from './keep_release.mjs';
 import { hasPolicy } from './policy.mjs';
 
 /** The folder with each page as one file. Nodes return them for `/?whole=1`, see common/whole_page.js. */
@@ -22,6 +21,14 @@ const CONTENT_TYPES = {
   '.pfb': 'application/octet-stream',
 };
 const COMPRESSED = new Set(['.woff2', '.tgz']);
+
+/** The paths of all files below a folder, relative to it. @param {string} folder */
+async function filesBelow(folder) {
+  const entries = await readdir(folder, { withFileTypes: true, recursive: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .map((entry) => path.relative(folder, path.join(entry.parentPath ?? entry.path, entry.name)));
+}
 
 /** The path of a request for a file: "/pad" for pad.html, "/" for index.html, "/pad?whole=1" for whole/pad.html. */
 function requestPath(file) {

@@ -22,7 +22,7 @@ const std::vector<File>& all_files();
 /// Another name of a file. The members are valid until the process ends.
 struct Redirect {
   std::string_view path;  ///< the request path: "/inkmesh-client.tgz"
-  std::string_view file;  ///< the name of a file beside it: "inkmesh-client-0.2.0.tgz"
+  std::string_view file;  ///< the name of a file beside it: "inkmesh-client-2.0.0.tgz"
 };
 
 /// Thread-safe.

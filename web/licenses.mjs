@@ -66,7 +66,7 @@ export async function subsettingLicenses(folder) {
   const mit = (/** @type {string} */ name, /** @type {string} */ holder) =>
     `${name}, in Excalidraw: MIT\n\nCopyright (c) ${holder}\n\n${MIT}`;
   return [
-    (await readFile(path.join(folder, 'board/harfbuzz_license.txt'), 'utf8')).trim(),
+    (await readFile(path.join(folder, 'pages/board/harfbuzz_license.txt'), 'utf8')).trim(),
     mit('harfbuzzjs', '2019 Ebrahim Byagowi'),
     mit('fonteditor-core', '2014 ecomfe'),
     mit('WOFF2', '2013-2017 the WOFF2 Authors, and Google Inc.'),

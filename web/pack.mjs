@@ -1,10 +1,10 @@
-// node pack.mjs NAME FOLDER                writes an npm package, such as inkmesh-client-0.2.0.tgz, into FOLDER and prints its path
-// node pack.mjs built                      renews client/built, which `npm install` of the git address needs. Then commit it
+// node pack.mjs NAME FOLDER                writes an npm package, such as inkmesh-client-2.0.0.tgz, into FOLDER and prints its path
+// node pack.mjs prepare                    writes the files of inkmesh-client beside ../package.json, for `npm install` of the git address
 // node pack.mjs release                    lets the version of ../package.json stand for the packages as they are
 //
 // The same sources always give the same bytes, in any folder and with any version of Node.
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,7 +18,7 @@ import { socketioFiles } from './pack_socketio.mjs';
 const ts = createRequire(import.meta.url)('typescript');
 
 const web = path.dirname(fileURLToPath(import.meta.url));
-const BUILT = path.join(web, 'client/built');
+const packages = path.join(web, 'packages');
 /** The SHA-256 of each package as it was released, by its file name. */
 const RELEASED = path.join(web, 'released_packages.json');
 const COMMON_JS = '{ "type": "commonjs" }\n';
@@ -30,10 +30,10 @@ const CHANGED_AT = new Date('1985-10-26T08:15:00Z');
 
 /** What applications import: `inkmesh-client`, `inkmesh-client/encrypted` and so on. */
 const ENTRIES = {
-  inkmesh: 'client/inkmesh.js',
-  encrypted: 'encrypted/index.js',
-  history: 'history/index.js',
-  server: 'server/index.js',
+  inkmesh: 'packages/client/inkmesh.js',
+  encrypted: 'packages/encrypted/index.js',
+  history: 'packages/history/index.js',
+  server: 'packages/server/index.js',
 };
 
 /** @type {Record<string, () => Promise<Files>>} The code and the types of each package. */
@@ -46,7 +46,7 @@ const PACKAGES = {
     return files;
   },
   async excalidraw() {
-    const folder = path.join(web, 'excalidraw');
+    const folder = path.join(packages, 'excalidraw');
     const scripts = (await readdir(folder)).filter((name) => name.endsWith('.js'));
     const read = async (name) => /** @type {[string, Buffer]} */ ([name, await readFile(path.join(folder, name))]);
     return new Map([...(await Promise.all(scripts.map(read))), ...types().excalidraw]);
@@ -55,7 +55,7 @@ const PACKAGES = {
 };
 
 /** An entry as one file. */
-async function bundle(entry, format) {
+export async function bundle(entry, format) {
   const { outputFiles } = await build({
     entryPoints: [ENTRIES[entry]],
     absWorkingDir: web,
@@ -77,7 +77,7 @@ let declarations;
 /** TypeScript's declarations for each package, from the comments of the sources. */
 function types() {
   if (declarations) return declarations;
-  const entries = [...Object.values(ENTRIES), 'excalidraw/index.js', 'excalidraw/binding.js'];
+  const entries = [...Object.values(ENTRIES), 'packages/excalidraw/index.js', 'packages/excalidraw/binding.js'];
   const program = ts.createProgram(
     entries.map((file) => path.join(web, file)),
     {
@@ -93,15 +93,15 @@ function types() {
       newLine: ts.NewLineKind.LineFeed,
       skipLibCheck: true,
       types: [],
-      rootDir: web,
-      outDir: web,
+      rootDir: packages,
+      outDir: packages,
       paths: { 'inkmesh-client': [path.join(web, ENTRIES.inkmesh)] },
     },
   );
   // They are the same for ES modules and CommonJS, because no entry has a default export.
   declarations = { client: new Map([['types/package.json', COMMON_JS]]), excalidraw: new Map() };
   const { diagnostics } = program.emit(undefined, (file, text) => {
-    const name = path.relative(web, file);
+    const name = path.relative(packages, file);
     if (name.startsWith('excalidraw/')) declarations.excalidraw.set(path.basename(name), text);
     else declarations.client.set(`types/${name}`, text);
   });
@@ -129,10 +129,10 @@ const readJson = async (file) => JSON.parse(await readFile(file, 'utf8'));
 async function packPlain(name) {
   const { version } = await readJson(path.join(web, '../package.json'));
   const files = await PACKAGES[name]();
-  for (const file of ['README.md', '../../LICENSE']) {
-    files.set(path.basename(file), await readFile(path.join(web, name, file)));
+  for (const file of ['README.md', '../../../LICENSE']) {
+    files.set(path.basename(file), await readFile(path.join(packages, name, file)));
   }
-  const manifest = await readJson(path.join(web, name, 'package.json'));
+  const manifest = await readJson(path.join(packages, name, 'package.json'));
   const withVersion = (as) => {
     const { name: title, ...rest } = manifest;
     const peers = rest.peerDependencies && { ...rest.peerDependencies };
@@ -147,7 +147,7 @@ async function packPlain(name) {
 
 /**
  * Makes an npm package. A version stands for the same bytes for ever, so only what was released has the plain version. Other states of
- * the sources have versions such as `0.2.0-dev-5f3a9c1e`, with a hash of the content.
+ * the sources have versions such as `2.0.0-dev-5f3a9c1e`, with a hash of the content.
  *
  * @param {string} name `client`, `excalidraw` or `socketio`
  * @returns {Promise<{file: string, plain: string, bytes: Uint8Array}>} `plain`: the file's name once this version is released.
@@ -161,30 +161,17 @@ export async function pack(name) {
 
 export const PACKAGE_NAMES = Object.keys(PACKAGES);
 
-/**
- * What `npm install` of the git address needs beside the sources: CommonJS modules, one of which is also for a script tag, and the types.
- * They are committed, so that nobody has to build anything, and installers that run no scripts of packages work, too.
- *
- * @returns {Promise<Map<string, string>>}
- */
-export async function builtFiles() {
-  const files = new Map([...types().client, ['package.json', COMMON_JS]]);
-  for (const name of Object.keys(ENTRIES)) if (name !== 'inkmesh') files.set(`${name}.js`, await bundle(name, 'cjs'));
-  return files.set('inkmesh.min.js', `${await script()}\nif(typeof module==="object")module.exports=inkmesh;\n`);
-}
-
-async function renewBuilt() {
-  await rm(BUILT, { recursive: true, force: true });
-  for (const [name, text] of await builtFiles()) {
-    await mkdir(path.dirname(path.join(BUILT, name)), { recursive: true });
-    await writeFile(path.join(BUILT, name), text);
+async function prepare() {
+  for (const [name, text] of await PACKAGES.client()) {
+    const file = path.join(web, '..', name);
+    await mkdir(path.dirname(file), { recursive: true });
+    await writeFile(file, text);
   }
-  console.log(BUILT);
 }
 
 async function release() {
-  const packages = await Promise.all(PACKAGE_NAMES.map(packPlain));
-  const hashes = Object.fromEntries(packages.map(({ file, hash }) => [file, hash]));
+  const packed = await Promise.all(PACKAGE_NAMES.map(packPlain));
+  const hashes = Object.fromEntries(packed.map(({ file, hash }) => [file, hash]));
   await writeFile(RELEASED, `${JSON.stringify(hashes, undefined, 2)}\n`);
   console.log(Object.keys(hashes).join('\n'));
 }
@@ -198,11 +185,11 @@ async function write(name, folder) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const [task, folder] = process.argv.slice(2);
-  if (task === 'built') await renewBuilt();
+  if (task === 'prepare') await prepare();
   else if (task === 'release') await release();
   else if (PACKAGE_NAMES.includes(task) && folder) await write(task, folder);
   else {
-    console.error(`usage: node pack.mjs ${PACKAGE_NAMES.join('|')} FOLDER, or: node pack.mjs built|release`);
+    console.error(`usage: node pack.mjs ${PACKAGE_NAMES.join('|')} FOLDER, or: node pack.mjs prepare|release`);
     process.exit(2);
   }
 }

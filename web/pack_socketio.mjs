@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const web = path.dirname(fileURLToPath(import.meta.url));
-const folder = path.join(web, 'socketio');
+const folder = path.join(web, 'packages/socketio');
 const COMMON_JS = '{ "type": "commonjs" }\n';
 /** The modules whose types applications see. */
 const PUBLIC = ['index.js', 'emitter.js'];
@@ -22,7 +22,7 @@ export async function socketioFiles(ts) {
   ]);
   for (const format of /** @type {const} */ (['esm', 'cjs'])) {
     const { outputFiles } = await build({
-      entryPoints: ['socketio/index.js'],
+      entryPoints: ['packages/socketio/index.js'],
       absWorkingDir: web,
       bundle: true,
       packages: 'external',

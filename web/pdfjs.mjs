@@ -25,7 +25,7 @@ const DATA = {
 export async function bundlePdfjs(options) {
   const { outputFiles, metafile } = await build({
     ...options,
-    entryPoints: { pdf: 'pdfjs-dist/legacy/build/pdf.mjs', worker: 'board/pdf/worker.js' },
+    entryPoints: { pdf: 'pdfjs-dist/legacy/build/pdf.mjs', worker: 'pages/board/pdf/worker.js' },
     minify: true,
     metafile: true,
     outdir: here,
@@ -48,6 +48,6 @@ export async function pdfjsLicenses() {
     `The character maps of PDF.js\n\n${await read('cmaps/LICENSE')}`,
     `The fonts FoxitSymbol and FoxitDingbats of PDF.js\n\n${await read('standard_fonts/LICENSE_FOXIT')}`,
     `core-js, in PDF.js: MIT\n\nCopyright (c) 2014-2024 Denis Pushkarev\n\n${MIT}`,
-    await read(path.join(here, 'board/pdf/openjpeg_license.txt')),
+    await read(path.join(here, 'pages/board/pdf/openjpeg_license.txt')),
   ];
 }

@@ -88,7 +88,7 @@ async function drawRarely(cluster) {
   return bytes;
 }
 
-/** As in web/excalidraw/versions.js, each version of a shape removes the previous one. All versions count as data. @param {any} cluster */
+/** As in web/packages/excalidraw/versions.js, each version of a shape removes the previous one. All versions count as data. @param {any} cluster */
 async function moveShapes(cluster) {
   const [moves, strokesPerCheckpoint] = [4_000, 5];
   const [node] = cluster.nodes;

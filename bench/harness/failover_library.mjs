@@ -1,7 +1,7 @@
 // Recovery of clients of the JavaScript library after their node is killed: see failover.mjs.
 import { createRequire } from 'node:module';
 import { sleep, until } from '../../tests/e2e/support/process.mjs';
-import { Drawing, InkmeshClient } from '../../web/client/inkmesh.js';
+import { Drawing, InkmeshClient } from '../../web/packages/client/inkmesh.js';
 import { measureFailover } from './failover.mjs';
 
 const WebSocket = createRequire(new URL('../../tests/e2e/package.json', import.meta.url))('ws');

@@ -189,7 +189,7 @@ def _socketio(running, nodes):
 
 
 def socketio_on_inkmesh(binary: Path) -> Servers:
-    """Socket.IO with the adapter of web/socketio. The servers share up to three inkmesh nodes, which have the default publish rates."""
+    """Socket.IO with the adapter of web/packages/socketio. The servers share up to three inkmesh nodes, which have the default publish rates."""
     return Servers('socketio-inkmesh', 'socketio', functools.partial(_socketio_inkmesh, Inkmesh(binary)))
 
 

@@ -36,7 +36,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: backup
-              image: registry.example.org/inkmesh:1.0.0
+              image: registry.example.org/inkmesh:2.0.0
               args: [backup, --config, /etc/inkmesh/cluster.yaml, --warn-after, 36h, "http://inkmesh:8081", /backup/latest]
               securityContext:
                 allowPrivilegeEscalation: false

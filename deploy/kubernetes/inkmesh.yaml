@@ -38,7 +38,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: inkmesh
-          image: registry.example.org/inkmesh:1.0.0
+          image: registry.example.org/inkmesh:2.0.0
           # The pod's name is the node's id, which also selects its key and its folder.
           args: [node, --config, /etc/inkmesh/cluster.yaml, --node, $(POD_NAME), --threads, "2"]
           env:

@@ -22,7 +22,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: restore
-          image: registry.example.org/inkmesh:1.0.0
+          image: registry.example.org/inkmesh:2.0.0
           args: [restore, --config, /etc/inkmesh/cluster.yaml, /backup/latest, "http://inkmesh:8081"]
           securityContext:
             allowPrivilegeEscalation: false

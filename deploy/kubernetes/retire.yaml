@@ -21,7 +21,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: retire
-          image: registry.example.org/inkmesh:1.0.0
+          image: registry.example.org/inkmesh:2.0.0
           args: [retire, --config, /etc/inkmesh/cluster.yaml, --node, POD, "http://inkmesh:8081"]
           securityContext:
             allowPrivilegeEscalation: false

@@ -109,9 +109,8 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} damages strokes again and again"
           description: "They were repaired with copies from other nodes. docs/operating/cluster_changes.md says how to move the store to another disk."
-      # Nodes of 0.5.0 have only the counter.
       - alert: InkmeshFork
-        expr: inkmesh_forked_channels > 0 or (increase(inkmesh_forks_total[1h]) > 0 unless inkmesh_forked_channels)
+        expr: inkmesh_forked_channels > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and another node have different strokes under one number"

@@ -56,8 +56,8 @@ tests:
       - {series: 'inkmesh_disk_loss_time_seconds{instance="good"}', values: "0x10 600x20 0x70"}
       - {series: 'inkmesh_repairs_total{instance="bad"}', values: "0x20 20x90"}
       - {series: 'inkmesh_repairs_total{instance="good"}', values: "0x20 3x90"}
-      - {series: 'inkmesh_forks_total{instance="bad"}', values: "0x50 1x90"}
-      - {series: 'inkmesh_forks_total{instance="good"}', values: "1x90"}
+      - {series: 'inkmesh_forked_channels{instance="bad"}', values: "0x50 1x90"}
+      - {series: 'inkmesh_forked_channels{instance="good"}', values: "0x90"}
       - {series: 'inkmesh_forks_total{instance="restarted"}', values: "0x90"}
       - {series: 'inkmesh_forked_channels{instance="restarted"}', values: "1x90"}
       - {series: 'inkmesh_forks_total{instance="repaired"}', values: "0x50 1x40"}

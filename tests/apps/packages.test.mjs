@@ -1,7 +1,7 @@
 // How people get the npm packages: from a running node, also behind a path, and from the git address.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { cp, mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -71,7 +71,7 @@ describe('a node that needs tokens', () => {
 /** A copy of the sources, as in another checkout. */
 async function checkout(name) {
   const copy = path.join(folder, name);
-  await cp(web, path.join(copy, 'web'), { recursive: true, filter: (file) => !/node_modules|\/released\//.test(file) });
+  await cp(web, path.join(copy, 'web'), { recursive: true, filter: (file) => !file.includes('node_modules') });
   for (const file of ['package.json', 'LICENSE']) await cp(path.join(projectRoot, file), path.join(copy, file));
   await symlink(path.join(web, 'node_modules'), path.join(copy, 'web/node_modules'));
   return copy;
@@ -83,7 +83,7 @@ it('only what was released has the plain version', async () => {
   const { version } = JSON.parse(await readFile(path.join(copy, 'package.json'), 'utf8'));
   await pack('release');
   assert.equal(await pack('client', 'out'), `inkmesh-client-${version}.tgz`);
-  await writeFile(path.join(copy, 'web/client/inkmesh.js'), `export const changed = true;\n`, { flag: 'a' });
+  await writeFile(path.join(copy, 'web/packages/client/inkmesh.js'), `export const changed = true;\n`, { flag: 'a' });
   assert.match(await pack('client', 'out'), new RegExp(`^inkmesh-client-${version}-dev-[0-9a-f]{8}\\.tgz$`));
 });
 
@@ -109,7 +109,7 @@ describe('the git address', () => {
     // A repository with the files as they are now, committed or not.
     repository = path.join(folder, 'repository');
     const listed = await succeed(projectRoot, 'git', ['ls-files', '--cached', '--others', '--exclude-standard']);
-    const files = listed.split('\n').filter((file) => /^(package\.json|LICENSE|README\.md|CMakeLists\.txt|src\/|web\/(?!released\/))/.test(file));
+    const files = listed.split('\n').filter((file) => /^(package\.json|LICENSE|README\.md|CMakeLists\.txt|src\/|web\/)/.test(file));
     for (const file of files) {
       await cp(path.join(projectRoot, file), path.join(repository, file)).catch((error) => {
         if (error.code !== 'ENOENT') throw error; // deleted, but not committed
@@ -121,31 +121,31 @@ describe('the git address', () => {
     await git('commit', '--quiet', '--message', 'Sources');
   });
 
-  it('installs inkmesh-client, without scripts and without the C++ sources', async () => {
-    const home = await emptyProject('from-git');
-    await npmInstall(home, '--ignore-scripts', '--offline', `git+file://${repository}`);
-    const installed = await readdir(path.join(home, 'node_modules/inkmesh-client'));
-    assert.deepEqual(installed.sort(), ['LICENSE', 'README.md', 'package.json', 'web']);
-    await writeFile(path.join(home, 'imports.mjs'), `import { createRequire } from 'node:module';
-      const require = createRequire(import.meta.url);
-      for (const name of ${JSON.stringify(await entries())}) {
-        const [esm, cjs] = [await import(name), require(name)].map((module) => Object.keys(module).sort().join());
-        console.log(name, esm === cjs && esm.length > 0);
-      }
-      console.log(typeof require('inkmesh-client/inkmesh.min.js').open, require('inkmesh-client/package.json').name);`);
-    const expected = [...(await entries()).map((name) => `${name} true`), 'function inkmesh-client'];
-    assert.deepEqual((await succeed(home, process.execPath, ['imports.mjs'])).trim().split('\n'), expected);
+  it('installs the files of the package that nodes serve', async () => {
+    const [fromGit, fromNode] = [await emptyProject('from-git'), await emptyProject('from-a-node')];
+    await npmInstall(fromGit, `git+file://${repository}`);
+    await npmInstall(fromNode, `${cluster.nodes[0].http}/inkmesh-client.tgz`);
+    const [built, served] = await Promise.all([fromGit, fromNode].map(installedClient));
+    assert.ok('inkmesh.min.js' in served);
+    assert.deepEqual(built, served);
   });
 
-  it('has the same exports as the package that nodes serve', async () => {
-    const [root, packed] = await Promise.all([projectRoot, path.join(web, 'client')].map(exportsOf));
-    assert.deepEqual(Object.keys(root), Object.keys(packed));
+  it('builds with the same tools as a node', async () => {
+    const [root, { dependencies, devDependencies }] = await Promise.all([projectRoot, web].map(manifestOf));
+    for (const [name, version] of Object.entries(root.devDependencies)) assert.equal(version, dependencies[name] ?? devDependencies[name], name);
   });
 });
 
-const exportsOf = async (home) => JSON.parse(await readFile(path.join(home, 'package.json'), 'utf8')).exports;
-/** What applications import: `inkmesh-client`, … */
-async function entries() {
-  const names = Object.entries(await exportsOf(projectRoot)).filter(([, target]) => typeof target === 'object');
-  return names.map(([name]) => path.join('inkmesh-client', name));
+const manifestOf = async (home) => JSON.parse(await readFile(path.join(home, 'package.json'), 'utf8'));
+
+/** The hashes of the installed files, and the manifest without its version and the fields for building. */
+async function installedClient(home) {
+  const installed = path.join(home, 'node_modules/inkmesh-client');
+  const files = {};
+  for (const name of await readdir(installed, { recursive: true })) {
+    const file = path.join(installed, name);
+    if ((await stat(file)).isFile()) files[name] = createHash('sha256').update(await readFile(file)).digest('hex');
+  }
+  const manifest = { ...(await manifestOf(installed)), version: null, scripts: null, devDependencies: null };
+  return { ...files, 'package.json': manifest, 'README.md': null }; // from git, npm takes the repository's README
 }

@@ -7,7 +7,7 @@ import unittest
 import rules
 
 ROOT = rules.ROOT
-TEXT = rules.CODE + ('.md', '.txt', '.yaml', '.json', '.cfg', '.html')
+TEXT = rules.CODE + ('.md', '.txt', '.yaml', '.json', '.cfg', '.html', '.jsx', '.css')
 IGNORED = {'.git', 'build', 'data', 'node_modules', 'fixtures', '__pycache__', '.cache'}
 
 
@@ -91,6 +91,15 @@ class EachRule(unittest.TestCase):
         self.allows(rules.dependencies, 'src/core/retention/deletions.h', '#include "core/cluster/turn.h"\n')
         self.allows(rules.dependencies, 'src/node/loop.cpp', '#include "server/server.h"\n#include <vector>\n')
         self.allows(rules.dependencies, 'src/cli/admin/node.cpp', '#include "node/node.h"\n')
+
+    def test_web_dependencies(self):
+        for line in ("import { a } from '../../pages/common/dom.js';", "export * from '../server/index.js';", "import '../history/load.js';",
+                     "await import('../history/load.js')", "/** @type {import('../../pages/frame/frame.js').Frame} */"):
+            self.refuses(rules.web_dependencies, 'web/packages/client/a.js', line)
+        self.refuses(rules.web_dependencies, 'web/pages/pad/pad.css', "@import '../board/board.css';")
+        self.refuses(rules.web_dependencies, 'web/pages/common/a.jsx', "import { a } from '../list/links.js';")
+        self.refuses(rules.web_dependencies, 'web/pages/unlisted/a.js', '')
+        self.allows(rules.web_dependencies, 'web/pages/board/pdf/a.js', "import '../view.js'; import '../../../packages/client/open.js';")
 
     def test_mirrored_tests(self):
         self.refuses(rules.mirrored_tests, 'tests/core/presence_test.cpp', '')

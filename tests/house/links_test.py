@@ -12,7 +12,7 @@ from urllib.parse import unquote
 
 ROOT = Path(__file__).resolve().parents[2]
 # Released files never change, and this test names missing pages on purpose.
-UNCHECKED = ('tests/compat/releases/', 'web/released/', 'tests/house/links_test.py')
+UNCHECKED = ('tests/compat/releases/', 'tests/house/links_test.py')
 UNTRACKED = {'.git', 'build', 'data', 'node_modules', '__pycache__', '.cache'}
 
 FENCED = re.compile(r'^[ \t]*(`{3,}(?=[^`\n]*$)|~{3,}).*?^[ \t]*\1[`~]*[ \t]*$', re.M | re.S)
@@ -128,7 +128,7 @@ class TheCheck(unittest.TestCase):
 
     def test_skips_code_and_released_files(self) -> None:
         self.assertEqual(self.broken('`f[0](x)` and ``g[`0`](x)``\n\n1. Step\n   ```js\n   f[0](x)\n\n   ```\n'), [])
-        self.assertEqual(self.broken('[a](missing.md)', 'web/released/README.md'), [])
+        self.assertEqual(self.broken('[a](missing.md)', 'tests/compat/releases/README.md'), [])
 
     def test_anchors_are_those_of_github(self) -> None:
         headings = {'From release 0.1.0': 'from-release-010', '`log_level` and **log_format**': 'log_level-and-log_format',

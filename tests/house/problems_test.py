@@ -11,14 +11,13 @@ from rules import ROOT
 
 CATALOGUE = 'include/inkmesh/problem_codes.h'
 PAGE = 'docs/reference/problems.md'
-FALLBACK = 'src/cli/common/uncoded_answers.cpp'
 
 INTRODUCTION = """# Problem codes
 
 <!-- Generated from include/inkmesh/problem_codes.h by: python3 tests/house/problems_test.py --write -->
 
-Scripts should react to these codes, and only show the texts. A text may be reworded in any release, but a code is never renamed or removed. Later
-releases may add codes, and nodes up to 0.5.0 send none.
+Scripts should react to these codes, and only show the texts. A text may be reworded in any release, and later releases
+may add codes.
 
 In `GET /status`, the arrays `reason_codes`, `problem_codes` and `note_codes` have one code for each text in `reasons`, `problems` and `notes`, in the
 same order. `problem_peers` names the other node that each problem is about, or has an empty string:
@@ -35,23 +34,10 @@ SECTIONS = {
     'reason': ('Reasons to accept no clients', 'These are in `reason_codes` of `/readyz` and `/status`. They can also be in `problem_codes`.'),
     'problem': ('Problems', 'These are in `problem_codes`, and fail `inkmesh status --check`.'),
     'note': ('Notes', 'These are in `note_codes`. A healthy cluster can have notes.'),
-    'refusal': ('HTTP errors', 'The field `problem` of an HTTP error tells these from other errors with the same status and `code`.'),
+    'refusal': ('Refusals', 'The field `problem` of an error, over HTTP or a WebSocket, tells these from other errors with the same `code`.\n\n'
+                'Close frames and the `authenticationFailed` of Hocuspocus have only a `reason`. It ends with the code in brackets, as in\n'
+                '`the token has expired [token_expired]` or `the drawing is full: … [drawing_full 1048576]`.'),
 }
-
-# Browser clients tell these refusals apart by their words: the Yjs protocols have no field for a code, and released clients cannot be changed.
-# Each row has the node's text, the words that a client looks for, and that client.
-WORDS_OF_CLIENTS = [
-    ('pages at this origin may not use the node: see origins', 'see origins', 'web/client/http_call.js'),
-    ('a token is required', 'a token is required', 'web/client/http_call.js'),
-    (' without a token', 'without a token', 'web/client/http_call.js'),
-    ('the client may not ', 'may not', 'web/common/link_words.js'),
-    ('the token was revoked', 'token was revoked', 'web/common/link_words.js'),
-    ('the token has expired', 'token has expired', 'web/common/link_words.js'),
-    ('the key that signed the token is not in use any more', 'not in use any more', 'web/common/link_words.js'),
-    ('the document was deleted', 'was deleted', 'web/text/saving.js'),
-    ('the drawing is full: its size limit is ', 'the drawing is full', 'web/common/full_words.js'),
-    ("the node's store is full", "the node's store is full", 'web/common/full_words.js'),
-]
 
 
 class Row(NamedTuple):
@@ -112,21 +98,15 @@ class Catalogue(unittest.TestCase):
 
     def test_a_node_reports_each_code(self) -> None:
         code = ''.join(text for path, text in sources().items() if not path.startswith('src/cli/'))
-        reported = set(re.findall(r'(?:\{|\d, |status_, )\s*ProblemCode::(\w+),', code))
+        reported = set(re.findall(r'(?<![=!]= )ProblemCode::(\w+)', code))
         self.assertEqual({row.code for row in catalogue()} - reported, set())
 
-    def test_only_the_fallback_for_old_nodes_reads_sentences(self) -> None:
+    def test_no_command_reads_the_sentences_of_a_node(self) -> None:
         matching = re.compile(r'(?:starts_with|ends_with|\.r?find)\([^;"()]*"[ A-Za-z]*[A-Za-z] [A-Za-z]|(?:starts|ends)_with\(\w+\.message\(\)')
         folders = ('src/cli/admin/', 'src/cli/backup/', 'src/cli/common/', 'src/cli/drawings/', 'src/core/', 'src/node/')
         of_restic = 'src/cli/backup/generations.cpp'  # before 0.17, its exit code is always 1
         readers = {path for path, text in sources().items() if path.startswith(folders) and matching.search(text)}
-        self.assertEqual(readers, {FALLBACK, of_restic})
-
-    def test_nodes_keep_the_words_that_browser_clients_look_for(self) -> None:
-        code = ''.join(text for path, text in sources().items() if not path.startswith('src/cli/'))
-        for text, words, client in WORDS_OF_CLIENTS:
-            self.assertTrue(f'"{text}"' in code and words in text, f'{client} needs the text "{text}"')
-            self.assertTrue(words in read(client), f'{client} no longer looks for "{words}"')
+        self.assertEqual(readers, {of_restic})
 
 
 if __name__ == '__main__':

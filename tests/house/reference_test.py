@@ -18,12 +18,6 @@ PAGES = {
 }
 
 
-def released(kind: str) -> set[str]:
-    """The names of one kind that any release has had. They show that a page has lost nothing to a change in the source's layout."""
-    lists = ''.join(path.read_text() for path in ROOT.glob('tests/compat/releases/*/names.txt'))
-    return set(re.findall(rf'^{kind} ([\w.[\]-]+)', lists, re.M))
-
-
 class Pages(unittest.TestCase):
     def test_each_is_current(self) -> None:
         for path, make in PAGES.items():
@@ -31,21 +25,21 @@ class Pages(unittest.TestCase):
                 self.assertEqual(read(path), make(), f'{path} is outdated. Build the program, and run: {pages.REWRITE}')
 
     def test_each_command_is_found(self) -> None:
-        self.assertIn('status', released('command inkmesh'))
-        self.assertEqual(released('command inkmesh') - set(re.findall(r'^## inkmesh (\S+)', pages.commands_page(), re.M)), set())
+        self.assertIn('\n## inkmesh status\n', pages.commands_page())
 
     def test_each_setting_is_found_and_explained(self) -> None:
         keys = pages.setting_keys()
-        self.assertIn('limits.memory', released('key'))
-        self.assertEqual((released('key') | set(pages.numeric_settings())) - set(keys), set())
+        self.assertIn('limits.memory', keys)
+        self.assertEqual(set(pages.numeric_settings()) - set(keys), set())
+        example = set(re.findall(r'(\w+):\s', read('tests/compat/cluster.yaml')))
+        self.assertEqual(example ^ {key.rpartition('.')[2] for key in keys}, set(), 'tests/compat/cluster.yaml must have every key')
         words = set(re.findall(r'\w+', read('docs/reference/configuration.md') + read('docs/operating/revoking.md')))
         self.assertEqual([key for key in keys if key.rpartition('.')[2] not in words], [], 'explain these in docs/reference/configuration.md')
 
     def test_each_metric_is_found(self) -> None:
         names = [metric.name for metrics in pages.metric_groups().values() for metric in metrics]
         self.assertEqual(len(names), len(set(names)))
-        self.assertIn('inkmesh_ready', released('metric'))
-        self.assertEqual(released('metric') - {f'inkmesh_{name}' for name in names}, set())
+        self.assertIn('ready', names)
         literals = set(re.findall(r'[(=]\s*"([a-z_]+)"[,;]', read(pages.METRICS_SOURCE).partition('void add_node(')[2])) - {'up'}
         self.assertEqual(literals - set(names), set(), 'these look like metrics that METRIC_CALL does not find')
 

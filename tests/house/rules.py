@@ -67,6 +67,26 @@ LAYERS: dict[str, tuple[str, ...]] = {
     '': ('cli/program.h',),
 }
 
+# The same for web/, whose imports of types and styles count, too. The subfolders of a page or package belong to it.
+WEB_LAYERS: dict[str, tuple[str, ...]] = {
+    'packages/client': (),
+    'packages/encrypted': ('packages/client',),
+    'packages/excalidraw': (),  # it is installed by itself, and imports inkmesh-client by that name
+    'packages/history': ('packages/client',),
+    'packages/server': ('packages/client',),
+    'packages/socketio': ('packages/client',),
+    'pages/common': ('packages/encrypted', 'packages/excalidraw', 'packages/history'),
+    'pages/list': ('pages/common',),
+    'pages/removal': ('pages/list',),
+    'pages/frame': ('pages/removal',),
+    'pages/history': ('pages/frame',),
+    'pages/board': ('pages/history',),
+    'pages/pad': ('pages/history',),
+    'pages/text': ('pages/history',),
+    'pages/start': ('pages/list',),
+    'pages/mesh': ('pages/common',),
+}
+
 # The folders that may include a library's headers.
 LIBRARIES = {
     'websocketpp/': ('src/server/',),
@@ -104,6 +124,7 @@ CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/config/', 'src/mesh/', 'src/
 UNSAFE_LMDB = re.compile(r'\bMDB_(NOSYNC|MAPASYNC|WRITEMAP|NOMETASYNC|NOLOCK)\b')
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])', re.M)
 UNREADABLE_INCLUDE = re.compile(r'^[ \t]*#[ \t]*include(?![ \t]*[<"]).*', re.M)
+WEB_IMPORT = re.compile(r'''(?:\bfrom|\bimport)[\s(]*['"`](\.[^'"`]*)''')
 # What the path of a header of the project begins with.
 PROJECT_FOLDERS = {layer.partition('/')[0] for layer in LAYERS} | {'src', 'include', 'web', 'tests', 'bench', '.', '..'}
 
@@ -146,6 +167,23 @@ def dependencies(path, text):
             yield f'includes {header}, but {os.path.dirname(path)} must not depend on it'
     for line in UNREADABLE_INCLUDE.findall(text):
         yield f'has "{line.strip()}": name the header directly after #include, so that its layer can be checked'
+
+
+def importable_in(layer: str) -> set[str]:
+    return {layer}.union(*map(importable_in, WEB_LAYERS[layer]))
+
+
+def web_dependencies(path: str, text: str) -> Iterator[str]:
+    if not path.startswith('web/') or path.startswith('web/test/') or not path.endswith(('.js', '.jsx', '.css')):
+        return
+    layer = '/'.join(path.split('/')[1:3])
+    if layer not in WEB_LAYERS:
+        yield 'is in a folder that WEB_LAYERS in tests/house/rules.py does not list'
+        return
+    for name in WEB_IMPORT.findall(text):
+        imported = os.path.normpath(os.path.join(os.path.dirname(path), name))
+        if '/'.join(imported.split('/')[1:3]) not in importable_in(layer):
+            yield f'imports {imported}, but web/{layer} must not depend on it'
 
 
 def mirrored_tests(path: str, text: str) -> Iterator[str]:
@@ -221,9 +259,8 @@ def marks(path, text):
 
 def length(path, text):
     lines = text.count('\n')
-    is_bundle = path.startswith('web/client/built/')  # generated from sources that keep the rule
-    is_download = path == 'web/python/inkmesh.py'  # users get the whole library as this one file
-    if path.endswith(CODE) and lines > LINES_MAX and not is_bundle and not is_download:
+    is_download = path == 'web/packages/python/inkmesh.py'  # users get the whole library as this one file
+    if path.endswith(CODE) and lines > LINES_MAX and not is_download:
         yield f'has {lines} lines, more than {LINES_MAX}: a file has one purpose'
 
 
@@ -257,5 +294,5 @@ def checked_mutexes(path, text):
         yield 'uses std::mutex: with the Mutex of base/mutex.h, clang checks what it guards'
 
 
-RULES = (dependencies, mirrored_tests, own_header_first, libraries, pure_core, guarded, marks, length, names, plain_words,
-         safe_store, checked_mutexes)
+RULES = (dependencies, web_dependencies, mirrored_tests, own_header_first, libraries, pure_core, guarded, marks, length, names,
+         plain_words, safe_store, checked_mutexes)

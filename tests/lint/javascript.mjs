@@ -133,7 +133,7 @@ async function* ruleFaults() {
       },
       {
         files: ['**/web/*/**/*.{js,jsx}'],
-        ignores: ['web/{server,socketio,test}/**'], // these run in Node.js
+        ignores: ['web/packages/{server,socketio}/**', 'web/test/**'], // these run in Node.js
         plugins: { compat },
         settings: { browsers: QUERIES, lintAllEsApis: true },
         rules: { 'compat/compat': 'error' },

@@ -23,8 +23,7 @@ endforeach()
 
 # With real nodes, but without a browser.
 inkmesh_js_test(web.socketio.adapter socketio/adapter.test.js LABELS web short FIXTURES e2e_packages)
-foreach(name field package)
-  inkmesh_js_test(web.socketio.${name} socketio/${name}.test.js LABELS web FIXTURES e2e_packages)
-endforeach()
+inkmesh_js_test(web.socketio.field socketio/field.test.js LABELS web FIXTURES e2e_packages released)
+inkmesh_js_test(web.socketio.package socketio/package.test.js LABELS web FIXTURES e2e_packages)
 inkmesh_js_test(soak.socketio_limits socketio/limits.test.js BUSY LABELS soak FIXTURES e2e_packages)
-inkmesh_js_test(web.socketio.differential socketio/differential/differential.test.js BUSY LONG LABELS web FIXTURES e2e_packages)
+inkmesh_js_test(web.socketio.differential socketio/differential/differential.test.js BUSY LONG LABELS web FIXTURES e2e_packages released)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BestTokens } from '../boards/best_tokens.js';
+import { BestTokens } from '../pages/start/best_tokens.js';
 import { tokenWith } from './support/fake_page.mjs';
 
 const tokenOf = (pattern, right, more) => tokenWith({ channels: { [`drawing_${pattern}`]: right }, ...more });

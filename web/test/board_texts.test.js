@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { test } from 'node:test';
-import { describe } from '../common/mark.js';
+import { describe } from '../pages/common/mark.js';
 
-const LANGUAGES = new URL('../common/languages/', import.meta.url);
+const LANGUAGES = new URL('../pages/common/languages/', import.meta.url);
 const LOCALES = new URL('../node_modules/@excalidraw/excalidraw/dist/dev/locales/', import.meta.url);
 const COMPLETE_MIN = 85; // percent. Excalidraw offers no other languages
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { LETTERS, checkedPath, envelopeOf, inGroups, newCode, readCode } from '../common/code.js';
+import { LETTERS, checkedPath, envelopeOf, inGroups, newCode, readCode } from '../pages/common/code.js';
 import { personalTokenOf } from './support/fake_page.mjs';
 
 globalThis.crypto ??= webcrypto;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { channelOf } from '../common/address.js';
-import { repairLink } from '../common/damaged_link.js';
+import { channelOf } from '../pages/common/address.js';
+import { repairLink } from '../pages/common/damaged_link.js';
 
 const base64 = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 const tokenOf = (claims) => `${base64({ alg: 'HS256', typ: 'JWT' })}.${base64(claims)}.${'s'.repeat(43)}`;

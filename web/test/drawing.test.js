@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Drawing, compareStrokes } from '../client/inkmesh.js';
+import { Drawing, compareStrokes } from '../packages/client/inkmesh.js';
 import { findAllCopies, removeNearlyAll, removeOneByOne, sortThreeOrigins } from './support/large_drawings.mjs';
 
 const stroke = (ts, origin, seq, client = `c${origin}`, op = seq) => ({ ts, origin, seq, client, op, data: null });

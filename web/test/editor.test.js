@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Editor } from '../client/inkmesh.js';
+import { Editor } from '../packages/client/inkmesh.js';
 import { createClient, stroke } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { drawAtOnce } from './support/large_drawings.mjs';

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { createHash, webcrypto as crypto } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { Editor, InkmeshClient, open } from '../client/inkmesh.js';
-import { encrypted, newKey } from '../encrypted/index.js';
-import { readKey } from '../encrypted/key.js';
-import { Sealer } from '../encrypted/sealer.js';
-import { Strokes } from '../encrypted/strokes.js';
+import { Editor, InkmeshClient, open } from '../packages/client/inkmesh.js';
+import { encrypted, newKey } from '../packages/encrypted/index.js';
+import { readKey } from '../packages/encrypted/key.js';
+import { Sealer } from '../packages/encrypted/sealer.js';
+import { Strokes } from '../packages/encrypted/strokes.js';
 import { URLS, createClient } from './support/client_fixture.mjs';
 import { FakeCluster } from './support/fake_cluster.mjs';
 import { FakeClock } from './support/fake_clock.mjs';
@@ -199,7 +199,7 @@ test('messages keep their order, although some are encrypted and others are not'
   const subscription = client.subscribe('drawing_x');
   client.signal('drawing_x', 1);
   client.publish('drawing_x', 'a'.repeat(40_000));
-  client.publish('drawing_x', undefined, { removes: { 'ws1~a': [[1, 1]] } });
+  client.publish('drawing_z', undefined, { removes: { 'ws1~a': [[1, 1]] } });
   client.publish('drawing_x', 'b');
   client.subscribe('drawing_z');
   const socket = network.last;
@@ -388,7 +388,7 @@ test('the largest data fits with any number of files, and a node cannot change w
     const sealed = await writer.seal('stroke', data);
     assert.ok(JSON.stringify(sealed).length <= 65_536, `${count} files`);
     assert.deepEqual([await reader.open('stroke', sealed), sealed.files, reader.files], [{ data }, files, files]);
-    assert.equal('indexed' in sealed, count > 21, 'what fits keeps the released form');
+    assert.equal('indexed' in sealed, count > 21, 'what fits is not indexed');
     if (!sealed.indexed) continue;
     for (const change of [
       { files: [...files].reverse() },

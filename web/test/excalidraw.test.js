@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describe, isSameVersion, join, readStrokes, removesOf, shortenLine } from '../excalidraw/elements.js';
-import { LiveElements, LiveSender } from '../excalidraw/live.js';
-import { isStandIn, repair } from '../excalidraw/repair.js';
-import { keepElements } from '../excalidraw/undo.js';
-import { kindOf, sceneOf, strokesOf } from '../history/scene.js';
+import { describe, isSameVersion, join, readStrokes, removesOf, shortenLine } from '../packages/excalidraw/elements.js';
+import { LiveElements, LiveSender } from '../packages/excalidraw/live.js';
+import { isStandIn, repair } from '../packages/excalidraw/repair.js';
+import { keepElements } from '../packages/excalidraw/undo.js';
+import { kindOf, sceneOf, strokesOf } from '../pages/board/history/scene.js';
 
 const box = (changes = {}) => ({
   id: 'box',

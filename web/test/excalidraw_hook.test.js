@@ -7,10 +7,10 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { EditorWatch } from '../excalidraw/editor_watch.js';
-import { blobOf } from '../excalidraw/images.js';
-import { Overdue } from '../excalidraw/overdue.js';
-import { mayWrite } from '../excalidraw/rights.js';
+import { EditorWatch } from '../packages/excalidraw/editor_watch.js';
+import { blobOf } from '../packages/excalidraw/images.js';
+import { Overdue } from '../packages/excalidraw/overdue.js';
+import { mayWrite } from '../packages/excalidraw/rights.js';
 
 const web = fileURLToPath(new URL('..', import.meta.url));
 
@@ -33,8 +33,8 @@ console.log(renderToString(createElement(Page)));`;
       platform: 'node',
       nodePaths: [path.join(web, 'node_modules')],
       alias: {
-        'inkmesh-excalidraw': path.join(web, 'excalidraw/index.js'),
-        'inkmesh-client': path.join(web, 'client/inkmesh.js'),
+        'inkmesh-excalidraw': path.join(web, 'packages/excalidraw/index.js'),
+        'inkmesh-client': path.join(web, 'packages/client/inkmesh.js'),
       },
       external: ['@excalidraw/excalidraw'], // it is not there: loading it would fail
       logLevel: 'error',

@@ -2,16 +2,17 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { Turn } from '../client/http_turn.js';
-import { InkmeshClient } from '../client/inkmesh.js';
-import { encrypted, newKey } from '../encrypted/index.js';
+import { Turn } from '../packages/client/http_turn.js';
+import { InkmeshClient } from '../packages/client/inkmesh.js';
+import { encrypted, newKey } from '../packages/encrypted/index.js';
 import { URLS } from './support/client_fixture.mjs';
 import { FakeClock, settle } from './support/fake_clock.mjs';
 import { FakeHttp } from './support/fake_http.mjs';
 
 const CHANNEL = 'drawing_a';
 const range = (count) => Array.from({ length: count }, (_, i) => i);
-const refusal = (status, code, message = code) => Response.json({ type: 'error', code, message }, { status });
+const refusal = (status, code, message = code, problem) =>
+  Response.json({ type: 'error', code, message, problem }, { status });
 const ofProxy = (status) => new Response('<html>', { status });
 
 /**
@@ -68,7 +69,7 @@ test('it falls back however handshakes fail, and returns without leaving the pha
   }
 });
 
-test('dead and restarting nodes, and nodes of 0.4.0, cause no fallback and delay no failover', async () => {
+test('dead and restarting nodes cause no fallback and delay no failover', async () => {
   const { clock, network, client, way } = await open({ handshakes: 'pass' });
   client.on('state', ({ transport }) => assert.equal(transport, 'websocket'));
   network.kill(client.state.url);
@@ -81,12 +82,6 @@ test('dead and restarting nodes, and nodes of 0.4.0, cause no fallback and delay
     await clock.advance(15_000);
     assert.equal(way(), 'connected websocket');
   }
-  const old = await open({ old: new Set(['ws1', 'ws2', 'ws3']) });
-  await old.clock.advance(30_000);
-  assert.equal(old.client.state.transport, 'websocket');
-  old.network.old.delete('ws3');
-  await old.clock.advance(15_000);
-  assert.deepEqual([old.way(), old.client.state.node], ['connected http', 'ws3']);
 });
 
 test('a proxy that holds answers back or cuts them gets the requests that pass it', async () => {
@@ -185,7 +180,7 @@ test('1,000 publishes are posted once each and in order, also if the node slows 
 test("only a node's own refusal drops a publish", async () => {
   const { clock, network, client, stored } = await open();
   const kept = [ofProxy(403), ofProxy(502), ofProxy(200), Response.json({}), refusal(507, 'storage_full')];
-  kept.push(refusal(403, 'forbidden', 'pages at this origin may not use the node: see origins'));
+  kept.push(refusal(403, 'forbidden', 'reworded', 'origin_refused'));
   kept.push(Response.json({ code: 'forbidden', message: 'blocked by policy' }, { status: 403 }));
   const dropped = [refusal(403, 'forbidden'), refusal(409, 'op_reused'), ofProxy(413)];
   const codes = [];
@@ -276,11 +271,12 @@ test('tokens are renewed and replaced; a revoked one is refused', async () => {
   await clock.advance(9 * 60_000);
   assert.equal(network.requests.length, length);
 
-  const stripped = await open({ check: () => 'a token is required' }, { token: 'removed by a proxy' });
+  const stripped = await open({ check: () => 'reworded [token_required]' }, { token: 'removed by a proxy' });
   assert.deepEqual(stripped.events, []);
 
-  const expired = await open({ check: () => 'expired' }, { token: 'old' });
+  const expired = await open({ check: () => 'expired [token_expired]' }, { token: 'old' });
   assert.deepEqual([expired.client.state.reason, expired.events], ['expired', ['unauthorized']]);
+  assert.equal(expired.client.state.problem, 'token_expired');
 });
 
 test("a proxy's 401 or 403 is reported once if the token is the proxy's, and the client returns by itself", async () => {

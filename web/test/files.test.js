@@ -145,12 +145,11 @@ test('a history with removed strokes asks for them on each page, also after a cu
   client.close();
 });
 
-test('page() fills its number from short pages, past nodes that are dead or ignore `before`', async () => {
+test('page() fills its number from short pages, past nodes that are dead', async () => {
   const answers = [
     () => json(200, { strokes: [4], before: 'c', complete: true, cursor: { a: 4 } }),
     () => Promise.reject(new TypeError('Failed to fetch')),
     () => json(200, { strokes: [], before: 'b', complete: false }),
-    () => json(200, { strokes: [3, 4], complete: true }),
     () => json(200, { strokes: [2, 3], before: 'a', complete: true }),
     () => json(200, { strokes: [1], before: null, complete: true }),
   ];
@@ -167,7 +166,6 @@ test('page() fills its number from short pages, past nodes that are dead or igno
 
 test('a call that asks for earlier strokes never returns the newest ones', async () => {
   const { client } = await open(() => json(200, { strokes: [4], cursor: { a: 4 }, more: false, complete: true }));
-  await assert.rejects(client.page('chat', { last: 1, before: 'a' }), { code: 'unavailable', message: /release 1\.0/ });
   await assert.rejects(client.history('chat', /** @type {any} */ ({ last: 1, before: 'a' })).next(), /page\(\)/);
   client.close();
 });

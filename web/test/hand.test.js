@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Hand } from '../pad/hand.js';
-import { readInk } from '../pad/ink.js';
-import { View } from '../pad/view.js';
+import { Hand } from '../pages/pad/hand.js';
+import { readInk } from '../pages/common/ink.js';
+import { View } from '../pages/pad/view.js';
 import { FakeDrawing } from './support/fake_drawing.mjs';
 
 const PEN = { eraser: false, color: '#112233', width: 6 };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readStrokes, removesOf, withoutGone } from '../excalidraw/elements.js';
-import { bringBack, compareWithToday } from '../history/bring_back.js';
-import { kindOf, sceneOf, strokesOf } from '../history/scene.js';
-import { readSteps } from '../history/steps.js';
-import { Timeline } from '../history/timeline.js';
+import { readStrokes, removesOf, withoutGone } from '../packages/excalidraw/elements.js';
+import { bringBack, compareWithToday } from '../pages/board/history/bring_back.js';
+import { kindOf, sceneOf, strokesOf } from '../pages/board/history/scene.js';
+import { readSteps } from '../pages/common/steps.js';
+import { Timeline } from '../packages/history/timeline.js';
 
 // ---- the time line ------------------------------------------------------------------------------------------------------
 
@@ -270,7 +270,11 @@ test('elements that were removed for good are deleted, whatever pages that did n
     );
     const { gone, returned, others } = readStrokes(order);
     assert.deepEqual([...gone, others], ['b', 'c', 0]);
-    assert.deepEqual(removesOf(returned, true), { 'ws1~5k2m9x1q': [[3, 3]], '5k2m9x1q~expunged': [[3, 3]] });
+    assert.deepEqual(removesOf(returned, true), {
+      'ws1~5k2m9x1q': [[3, 3]],
+      '5k2m9x1q~expunged': [[3, 3]],
+      'shapes~continue': [[1, 1]],
+    });
   }
   assert.equal(kindOf({ drawn: note, removed: [] }), undefined, 'it is no step of the history');
   for (const gone of ['b', 5, {}, [5]]) assert.equal(readStrokes([stroke(1, { gone })]).gone.size, 0);

@@ -1,12 +1,12 @@
 // Who is who in the history and in "Make room", and in which colour.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cleanName } from '../common/look.js';
-import { colorOf } from '../excalidraw/person_color.js';
-import { personInWords } from '../history/person_label.js';
-import { planRoom } from '../history/room.js';
-import { boutsOf, readSteps } from '../history/steps.js';
-import { Timeline } from '../history/timeline.js';
+import { cleanName } from '../pages/common/look.js';
+import { colorOf } from '../packages/excalidraw/person_color.js';
+import { personInWords } from '../pages/common/person_label.js';
+import { planRoom } from '../pages/removal/room.js';
+import { boutsOf, readSteps } from '../pages/common/steps.js';
+import { Timeline } from '../packages/history/timeline.js';
 
 const LEE = { client: 'hers', user: 'lee' };
 const GUEST = { client: 'his' };

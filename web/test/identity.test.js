@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { claimIdentity } from '../client/identity.js';
-import { randomClient, sendLeftovers } from '../client/inkmesh.js';
+import { claimIdentity } from '../packages/client/identity.js';
+import { randomClient, sendLeftovers } from '../packages/client/inkmesh.js';
 import { FakeClock, settle } from './support/fake_clock.mjs';
 import { FakeNetwork } from './support/fake_socket.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';
@@ -70,6 +70,33 @@ test('a reload keeps the name, also when the browser answers late', async () => 
   locks.delayMs = 700;
   const { client } = await claimIdentity(locks, new FakeSession({ 'inkmesh.client': 'slow' }));
   assert.equal(client, 'slow');
+});
+
+test('each user of a tab has a name of her own, which she gets again', async () => {
+  const [locks, session] = [new FakeLocks(), new FakeSession()];
+  const names = [];
+  for (const user of ['ann', 'bob', 'ann']) {
+    const { client, release } = await claimIdentity(locks, session, user);
+    names.push(client);
+    release();
+    await settle();
+  }
+  assert.deepEqual([names[0] === names[1], names[0] === names[2]], [false, true]);
+});
+
+test('a user keeps the name that release 1.0.0 gave her tab', async () => {
+  const { client } = await claimIdentity(new FakeLocks(), new FakeSession({ 'inkmesh.client': 'earlier' }), 'ann');
+  assert.equal(client, 'earlier');
+});
+
+test("a tab without waiting work continues a closed tab's, and never an open one's", async () => {
+  const locks = new FakeLocks();
+  locks.request('inkmesh.client.still-open', {}, () => new Promise(() => {}));
+  const claim = async (own, waiting) =>
+    (await claimIdentity(locks, new FakeSession({ 'inkmesh.client': own }), '', waiting)).client;
+  assert.equal(await claim('idle', ['still-open', 'ended']), 'ended');
+  assert.equal(await claim('busy', ['ended-too', 'busy']), 'busy');
+  assert.equal(await claim('alone', ['still-open']), 'alone');
 });
 
 test('a name that nodes would refuse is not taken from the session', async () => {

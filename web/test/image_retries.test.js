@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { Images } from '../excalidraw/images.js';
+import { Images } from '../packages/excalidraw/images.js';
 
 /** A board whose uploads and downloads fail until `isOnline` is set. */
 function offlineBoard(t) {
@@ -19,7 +19,7 @@ function offlineBoard(t) {
     if (board.isOnline) return new Blob([]);
     throw Object.assign(new Error('no answer'), { code: 'unavailable' });
   };
-  const client = { upload: transfer, download: transfer, publish() {} };
+  const client = { upload: transfer, download: transfer, publish() {}, on: () => () => {} };
   const images = new Images({ channel: 'drawing_a', client }, () => {});
   const files = {};
   const stored = new Map();

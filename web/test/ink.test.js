@@ -11,7 +11,7 @@ import {
   rounded,
   strokesOf,
   trace,
-} from '../pad/ink.js';
+} from '../pages/common/ink.js';
 
 const pen = (more) => ({ t: 'pen', c: '#1a2B3c', w: 4, p: [[1, 2], [3, 4]], ...more }); // prettier-ignore
 const ink = (points, more) => ({ color: '#000000', width: 4, points, ...more });

@@ -1,11 +1,11 @@
 // Jest with jsdom runs the CommonJS files in a context of their own, which lacks TextEncoder, fetch, streams, IndexedDB and more.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import vm from 'node:vm';
+import { bundle } from '../pack.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { FakeNetwork } from './support/fake_socket.mjs';
 
@@ -24,10 +24,10 @@ const GLOBALS = {
   setTimeout,
 };
 
-/** @param {string} name A file of client/built. */
-function load(name) {
+/** @param {string} name An entry of the package. */
+async function load(name) {
   const module = { exports: /** @type {any} */ ({}) };
-  const source = readFileSync(new URL(`../client/built/${name}`, import.meta.url), 'utf8');
+  const source = await bundle(name, 'cjs');
   vm.runInNewContext(source, { ...GLOBALS, module, require: createRequire(import.meta.url) });
   return module.exports;
 }
@@ -36,14 +36,14 @@ function load(name) {
 async function openDrawing(context, options) {
   const network = new FakeNetwork();
   const settings = { urls: ['ws://ws1/ws'], WebSocket: network.WebSocket, ...options };
-  const drawing = await load('inkmesh.min.js').open('drawing_a', settings);
+  const drawing = await (await load('inkmesh')).open('drawing_a', settings);
   context.after(() => drawing.client.close());
   await settle();
   return { network, drawing, client: drawing.client };
 }
 
-test('the other entries can be loaded', () => {
-  assert.ok(load('encrypted.js').encrypted && load('history.js').readHistory);
+test('the other entries can be loaded', async () => {
+  assert.ok((await load('encrypted')).encrypted && (await load('history')).readHistory);
 });
 
 test('a drawing opens and draws, and sizes count in UTF-8', async (context) => {
@@ -68,7 +68,7 @@ test('the library for back ends takes a Buffer as its secret, and reads answers'
   const server = http.createServer((_, response) => response.end('{"channel":"墨"}')).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
-  const { Client } = load('server.js');
+  const { Client } = await load('server');
   const mesh = new Client(`http://127.0.0.1:${port}`, { secret: Buffer.alloc(32, 'a'), retryMs: 0 });
   context.after(() => {
     mesh.close();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { failureInWords, rightsInWords, whyRefused } from '../common/link_words.js';
-import { wideRights } from '../common/token.js';
+import { failureInWords, rightsInWords, whyRefused } from '../pages/frame/link_words.js';
+import { wideRights } from '../pages/common/token.js';
 import { tokenWith } from './support/fake_page.mjs';
 
 /** Each text is its name. */
@@ -30,8 +30,6 @@ test('each failure of POST /links has its words', () => {
   for (const [error, words] of [
     [{ code: 'unavailable' }, 'linkOffline'],
     [{ status: 429 }, 'resetTooOften'],
-    [{ status: 404 }, 'linkOldServer'],
-    [{ status: 401, message: 'a token is required' }, 'linkOldServer'],
     [{ status: 401, message: 'the token was revoked' }, 'linkFailed'],
     [{ status: 409, message: 'no sign_in' }, 'linkFailed'],
   ])
@@ -40,16 +38,16 @@ test('each failure of POST /links has its words', () => {
 
 test('each refusal has its reason', () => {
   const link = tokenWith({ exp: 1e11 });
-  for (const [credential, reason, why] of [
-    [{}, 'a token is required', 'shutNoLink'],
-    [{ link }, 'the token was revoked', 'shutReset'],
-    [{ link }, 'the key that signed the token is not in use any more', 'shutReset'],
-    [{ link }, 'the token has expired', 'shutExpired'],
-    [{ link }, 'the client may not read drawing_a with this token', 'shutBadLink'],
-    [{ owner: {} }, 'the token was revoked', 'shutSignedOut'],
-    [{ owner: {} }, 'the client may not read drawing_u:w6k with this token', 'shutNoLink'],
+  for (const [credential, problem, why] of [
+    [{}, 'token_required', 'shutNoLink'],
+    [{ link }, 'token_revoked', 'shutReset'],
+    [{ link }, 'token_key_removed', 'shutReset'],
+    [{ link }, 'token_expired', 'shutExpired'],
+    [{ link }, 'right_missing', 'shutBadLink'],
+    [{ owner: {} }, 'token_revoked', 'shutSignedOut'],
+    [{ owner: {} }, 'right_missing', 'shutNoLink'],
   ])
-    assert.equal(whyRefused(credential, reason), why);
+    assert.equal(whyRefused(credential, problem), why);
 });
 
 test('a text and the channel with its history are one drawing', () => {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { linkTo, linkToNamed, renewedToken } from '../boards/links.js';
-import { ENTRIES_MAX, FILE_BYTES_MAX, merged, readList, writeList } from '../boards/list_file.js';
-import { Search } from '../boards/search.js';
-import { newKey } from '../encrypted/key.js';
+import { linkTo, linkToNamed, renewedToken } from '../pages/list/links.js';
+import { ENTRIES_MAX, FILE_BYTES_MAX, merged, readList, writeList } from '../pages/start/list_file.js';
+import { Search } from '../pages/start/search.js';
+import { newKey } from '../packages/encrypted/key.js';
 
 globalThis.location = { href: 'https://school.example/draw/boards' };
 const [key, otherKey] = [await newKey({ crypto: webcrypto }), await newKey({ crypto: webcrypto })];

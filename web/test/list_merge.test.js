@@ -1,11 +1,11 @@
 // A person's list on several devices, and what a duplicate of a drawing consists of.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planCopy } from '../boards/copy_plan.js';
-import { idOf, placesOfDrawing, withLink, withPin, withTitle } from '../boards/entries.js';
-import { CHANGED_MS_MIN, TOMBSTONES_MAX, synchronize } from '../boards/list_merge.js';
-import { Drawing } from '../client/drawing.js';
-import { Timeline } from '../history/timeline.js';
+import { planCopy } from '../pages/list/copy_plan.js';
+import { idOf, placesOfDrawing, withLink, withPin, withTitle } from '../pages/common/entries.js';
+import { CHANGED_MS_MIN, TOMBSTONES_MAX, synchronize } from '../pages/list/list_merge.js';
+import { Drawing } from '../packages/client/drawing.js';
+import { Timeline } from '../packages/history/timeline.js';
 import { tokenWith } from './support/fake_page.mjs';
 
 const PREFIX = '0123456789abcdef-';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Hand } from '../pad/hand.js';
-import { Live } from '../pad/live.js';
-import { View } from '../pad/view.js';
+import { Hand } from '../pages/pad/hand.js';
+import { Live } from '../pages/pad/live.js';
+import { View } from '../pages/pad/view.js';
 import { FakeClock, settle } from './support/fake_clock.mjs';
 import { FakeDrawing } from './support/fake_drawing.mjs';
 

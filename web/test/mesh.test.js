@@ -1,11 +1,11 @@
 // The cluster page without a browser: what it computes from the nodes' answers, and where it puts the nodes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { strokesOf, summarize } from '../mesh/figures.js';
-import { Happenings } from '../mesh/happenings.js';
-import { curve, placeNodes, pointAt } from '../mesh/layout.js';
-import { routeOf } from '../mesh/lists.js';
-import { Watch } from '../mesh/watch.js';
+import { strokesOf, summarize } from '../pages/mesh/figures.js';
+import { Happenings } from '../pages/mesh/happenings.js';
+import { curve, placeNodes, pointAt } from '../pages/mesh/layout.js';
+import { routeOf } from '../pages/mesh/lists.js';
+import { Watch } from '../pages/mesh/watch.js';
 
 const IDS = ['ws1', 'ws2', 'ws3'];
 const counts = (strokes) => ({ strokes, bytes: strokes * 100 });

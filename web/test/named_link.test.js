@@ -40,7 +40,7 @@ test('a colleague connects with his name, and keeps only the link', async () => 
 test('the link itself is used if there is no token with his name', async () => {
   const answers = {
     offline: undefined,
-    'an old node': () => json(400, { code: 'bad_request' }),
+    refused: () => json(400, { code: 'bad_request' }),
     "a proxy's page": () => new Response('<html>'),
     'another user': () => json(201, { token: linkWith('write', { sub: 'eve' }) }),
     expired: () => json(201, { token: namedToken(-1) }),

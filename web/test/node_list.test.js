@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NodeList, SENT_AWAY_MS, httpUrl, webSocketUrl } from '../client/node_list.js';
+import { NodeList, SENT_AWAY_MS, httpUrl, webSocketUrl } from '../packages/client/node_list.js';
 
 const half = () => 0.5;
 const urls = (list) => list.entries.map(({ url }) => url);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NumberRanges, REMOVES_BYTES_MAX, splitRemoves } from '../client/number_ranges.js';
+import { NumberRanges, REMOVES_BYTES_MAX, splitRemoves } from '../packages/client/number_ranges.js';
 
 test('random ranges: the set has the same numbers as a simple one', () => {
   let state = 5;

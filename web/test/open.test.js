@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { Drawing, open } from '../client/inkmesh.js';
+import { Drawing, open } from '../packages/client/inkmesh.js';
 import { FakeCluster } from './support/fake_cluster.mjs';
 
 let cluster;

@@ -1,7 +1,7 @@
 // What open() keeps in the browser.
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { open } from '../client/inkmesh.js';
+import { open } from '../packages/client/inkmesh.js';
 import { FakeClock, settle } from './support/fake_clock.mjs';
 import { FakeBrowser } from './support/fake_indexed_db.mjs';
 import { FakeNetwork } from './support/fake_socket.mjs';
@@ -96,8 +96,24 @@ test('strokes that were drawn offline are here when the drawing is opened again,
   again.client.close();
 });
 
+test("a new tab shows a closed tab's work, and its erasure of that work holds", async () => {
+  const left = { op: 5, channel: CHANNEL, data: 'left', removes: { 'shape~replaced': [[1, 1]] } };
+  browser.stores.outbox.set(JSON.stringify(['', 'closedtab', 5]), left);
+  network.set(URL, 'refuse');
+  const drawing = await open(CHANNEL, options);
+  assert.deepEqual(dataOf(drawing), ['left']);
+  drawing.erase(drawing.waiting);
+  network.set(URL, 'up');
+  await clock.advance(1_000);
+  const [{ id }] = network.last.of('publish');
+  network.last.take({ type: 'ack', id, channel: CHANNEL, origin: 'ws1~a', seq: 7, ts: 1, copies: 2 });
+  await rest();
+  assert.deepEqual(network.last.of('publish')[1].removes, { 'ws1~a': [[7, 7]] });
+  drawing.client.close();
+});
+
 test('after close(), nothing is sent for closed tabs any more', async () => {
-  browser.stores.outbox.set(JSON.stringify(['', 'closedtab', 5]), { op: 5, channel: CHANNEL, data: 'left' });
+  browser.stores.outbox.set(JSON.stringify(['', 'closedtab', 5]), { op: 5, channel: 'drawing_b', data: 'left' });
   network.set(URL, 'refuse');
   const drawing = await open(CHANNEL, options);
   await clock.advance(1_000);
@@ -118,7 +134,7 @@ test('after close(), nothing is sent for closed tabs any more', async () => {
 });
 
 test('the browser loses its data while strokes of a closed tab wait, too: all are stored again', async () => {
-  browser.stores.outbox.set(JSON.stringify(['', 'closedtab', 5]), { op: 5, channel: CHANNEL, data: 'left' });
+  browser.stores.outbox.set(JSON.stringify(['', 'closedtab', 5]), { op: 5, channel: 'drawing_b', data: 'left' });
   network.set(URL, 'refuse');
   const drawing = await open(CHANNEL, options);
   drawing.draw('own');

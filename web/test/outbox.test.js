@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InkmeshError } from '../client/inkmesh.js';
+import { InkmeshError } from '../packages/client/inkmesh.js';
 import { createClient } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';
@@ -124,7 +124,7 @@ for (const code of ['rate_limited', 'unavailable']) {
     assert.deepEqual(
       node.published.slice(1).map(({ op, retry }) => [op, retry]),
       [
-        [1, true],
+        [1, code === 'unavailable' || undefined], // only then it may have been stored
         [2, undefined],
       ],
     );

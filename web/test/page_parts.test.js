@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { addressOf, atNode, isGenerated, newName, readAddress } from '../common/address.js';
-import { cleanName, initials } from '../common/look.js';
-import { mayDelete, mayWrite, readClaims, readToken } from '../common/token.js';
+import { addressOf, atNode, isGenerated, newName, readAddress } from '../pages/common/address.js';
+import { cleanName, initials } from '../pages/common/look.js';
+import { mayDelete, mayWrite, readClaims, readToken } from '../pages/common/token.js';
 
 globalThis.crypto ??= webcrypto; // Node.js 18 has no such global
 

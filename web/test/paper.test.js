@@ -1,10 +1,10 @@
 // The sizes and places of a PDF's pages, of printed sheets, and of the picture of a pad.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPdf } from '../board/pdf/is_pdf.js';
-import { layOut, pixelsOf } from '../board/pdf/pages.js';
-import { planSheets } from '../board/print/sheets.js';
-import { frameOf } from '../pad/whole_picture.js';
+import { isPdf } from '../pages/common/is_pdf.js';
+import { layOut, pixelsOf } from '../pages/board/pdf/pages.js';
+import { planSheets } from '../pages/board/print/sheets.js';
+import { frameOf } from '../pages/pad/whole_picture.js';
 
 const PAGES = [
   [0, 0, 1_000, 1_400],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pensIn } from '../common/pens.js';
+import { pensIn } from '../pages/common/pens.js';
 
 const pens = (state, user) => ({ data: { pens: state, gone: [] }, user });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Hand } from '../pad/hand.js';
-import { rounded } from '../pad/ink.js';
-import { Pointers } from '../pad/pointers.js';
-import { View } from '../pad/view.js';
+import { Hand } from '../pages/pad/hand.js';
+import { rounded } from '../pages/common/ink.js';
+import { Pointers } from '../pages/pad/pointers.js';
+import { View } from '../pages/pad/view.js';
 import { FakeDrawing } from './support/fake_drawing.mjs';
 
 /** A stage on which tests put pointers, and a keyboard. */

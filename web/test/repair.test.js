@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { libraryOf, readDrawing } from '../excalidraw/drawing_file.js';
-import { blobOf } from '../excalidraw/images.js';
-import { showAll } from '../excalidraw/references.js';
-import { RULES, repairColor, repairIndex } from '../excalidraw/properties.js';
-import { isStandIn, originalOf, repair, repairFile } from '../excalidraw/repair.js';
-import { nearOf } from '../history/scene.js';
+import { libraryOf, readDrawing } from '../packages/excalidraw/drawing_file.js';
+import { blobOf } from '../packages/excalidraw/images.js';
+import { showAll } from '../packages/excalidraw/references.js';
+import { RULES, repairColor, repairIndex } from '../packages/excalidraw/properties.js';
+import { isStandIn, originalOf, repair, repairFile } from '../packages/excalidraw/repair.js';
+import { nearOf } from '../pages/board/history/scene.js';
 
 const box = (id, more) => ({ id, type: 'rectangle', x: 0, y: 0, width: 100, height: 50, version: 1, versionNonce: 1, ...more }); // prettier-ignore
 const text = (id, containerId) => box(id, { type: 'text', text: id, height: 20, containerId });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Drawing, Editor, InkmeshClient } from '../client/inkmesh.js';
+import { Drawing, Editor, InkmeshClient } from '../packages/client/inkmesh.js';
 import { settle } from './support/fake_clock.mjs';
 import { CHANNEL, FakeRoom, seeded } from './support/fake_room.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';

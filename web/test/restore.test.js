@@ -1,17 +1,17 @@
 // "Back to how it was" on boards and pads, with real clients and simulated nodes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Editor, InkmeshClient } from '../client/inkmesh.js';
-import { DrawingTitle } from '../common/title.js';
-import { stampsAfter } from '../excalidraw/elements.js';
-import { Versions } from '../excalidraw/versions.js';
-import { restoreBoard } from '../history/restore_board.js';
-import { restorePad } from '../history/restore_pad.js';
-import { hidingKind, kindOf, sceneOf } from '../history/scene.js';
-import { Timeline } from '../history/timeline.js';
-import { titleIn, titleKind } from '../history/title.js';
-import { Gone } from '../pad/gone.js';
-import { placeOf, readInk, restored } from '../pad/ink.js';
+import { Editor, InkmeshClient } from '../packages/client/inkmesh.js';
+import { DrawingTitle } from '../pages/common/title.js';
+import { stampsAfter } from '../packages/excalidraw/elements.js';
+import { Versions } from '../packages/excalidraw/versions.js';
+import { restoreBoard } from '../pages/board/history/restore_board.js';
+import { restorePad } from '../pages/pad/restore_pad.js';
+import { hidingKind, kindOf, sceneOf } from '../pages/board/history/scene.js';
+import { Timeline } from '../packages/history/timeline.js';
+import { titleIn, titleKind } from '../pages/history/title.js';
+import { Gone } from '../pages/pad/gone.js';
+import { placeOf, readInk, restored } from '../pages/common/ink.js';
 import { settle } from './support/fake_clock.mjs';
 import { CHANNEL, FakeRoom, seeded } from './support/fake_room.mjs';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { showsAny } from '../history/reveal.js';
+import { showsAny } from '../pages/history/reveal.js';
 
 test('a view is kept if it shows some of the restored drawing', () => {
   /** It shows 100 to 900 across, and 100 to 700 down. @param {number[][]} boxes */

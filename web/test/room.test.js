@@ -1,12 +1,12 @@
 // What "Make room" and "Remove for good" remove, and what a link that must keep the history cannot make other pages remove.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fullInReason, fullInWords } from '../common/full_words.js';
-import { readStrokes, storedSinceGone } from '../excalidraw/elements.js';
-import { Remover, removalOf } from '../history/remover.js';
-import { planRoom } from '../history/room.js';
-import { strokesOf } from '../history/scene.js';
-import { Gone } from '../pad/gone.js';
+import { fullInReason, fullInWords } from '../pages/common/full_words.js';
+import { readStrokes, storedSinceGone } from '../packages/excalidraw/elements.js';
+import { Remover, removalOf } from '../pages/removal/remover.js';
+import { planRoom } from '../pages/removal/room.js';
+import { strokesOf } from '../pages/board/history/scene.js';
+import { Gone } from '../pages/pad/gone.js';
 
 const ORIGIN = 'ws1~aaaaaaaa';
 const [PHOTO, JUNK] = ['a', 'b'].map((digit) => digit.repeat(64));
@@ -157,8 +157,8 @@ test('an announcement of a permanent removal makes pages remove only what is sto
 
 test('the message names the cause, and what this person can do', () => {
   const texts = new Proxy({}, { get: (_, name) => (name === 'fullDrawing' ? '{n}' : name) });
-  const limit = fullInReason('the drawing is full: its size limit is 1536KiB (size_limits). Remove something');
-  const store = fullInReason("the node's store is full: see storage.map_size");
+  const limit = fullInReason('reworded [drawing_full 1572864]');
+  const store = fullInReason('reworded [node_full]');
   assert.equal(fullInReason('the node is short of memory'), undefined);
   for (const [full, person, words] of [
     [limit, { mayMakeRoom: true }, ['1.5\u00a0MiB', '', true]],

@@ -1,7 +1,7 @@
 // What an editor shows of a board, without an editor.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Scene } from '../excalidraw/scene.js';
+import { Scene } from '../packages/excalidraw/scene.js';
 
 test('thousands of new shapes are stored in parts, and the page can work in between', () => {
   const elements = [];

@@ -117,7 +117,7 @@ test('signing in leads back to the page, once, and never to another site', async
   assert.equal(takeReturnAddress(), undefined);
 });
 
-test('a node of release 0.4.0 says nothing about access', async () => {
+test('access is unknown if the question is refused', async () => {
   const { page, askAccess } = await signedIn();
   page.answer = () => json(404, { code: 'not_found' });
   assert.equal(await askAccess({ room: 'a b' }), undefined);
@@ -151,7 +151,7 @@ test('the start page takes an invitation out of its address, and keeps the rest'
     ['boards#sign-in=cut', 'boards', 'cut'],
     ['boards#token=link', 'boards#token=link', undefined],
   ]) {
-    const { readArrival } = await openPage(given).load('../boards/arrival.js');
+    const { readArrival } = await openPage(given).load('../start/arrival.js');
     assert.deepEqual([readArrival().invitation, location.href], [invitation, HOME + left]);
   }
 });

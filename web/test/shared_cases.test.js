@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { Drawing } from '../client/inkmesh.js';
-import { join, readStrokes, shortenLine } from '../excalidraw/elements.js';
-import { repairIndex } from '../excalidraw/properties.js';
-import { isStandIn, repair, showsNothing } from '../excalidraw/repair.js';
+import { Drawing } from '../packages/client/inkmesh.js';
+import { join, readStrokes, shortenLine } from '../packages/excalidraw/elements.js';
+import { repairIndex } from '../packages/excalidraw/properties.js';
+import { isStandIn, repair, showsNothing } from '../packages/excalidraw/repair.js';
 
 const cases = JSON.parse(readFileSync(new URL('../../tests/cli/formats/shared_cases.json', import.meta.url), 'utf8'));
 

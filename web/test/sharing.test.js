@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Random } from '../../tests/faults/random.mjs';
-import { Editor, open } from '../client/inkmesh.js';
+import { Editor, open } from '../packages/client/inkmesh.js';
 import { URLS } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { FakeBrowser } from './support/fake_indexed_db.mjs';

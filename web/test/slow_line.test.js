@@ -1,7 +1,7 @@
 // Slow but healthy lines, in simulated time.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { InkmeshClient } from '../client/inkmesh.js';
+import { InkmeshClient } from '../packages/client/inkmesh.js';
 import { FakeClock } from './support/fake_clock.mjs';
 import { FakeCluster } from './support/fake_cluster.mjs';
 import { SlowLine } from './support/slow_line.mjs';

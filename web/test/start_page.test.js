@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { Search } from '../boards/search.js';
-import { boardOf, channelOf, isGenerated, newName } from '../common/address.js';
-import { fileNameOf } from '../common/files.js';
-import { shortcutKey } from '../common/keys.js';
-import { isLocal } from '../common/link_words.js';
-import { colorOf, initials } from '../common/look.js';
-import { cleanTitle } from '../common/title.js';
-import { isPersonal } from '../common/token.js';
-import { reveal } from '../history/reveal.js';
-import { onDarkPaper } from '../pad/dark_ink.js';
+import { Search } from '../pages/start/search.js';
+import { boardOf, channelOf, isGenerated, newName } from '../pages/common/address.js';
+import { fileNameOf } from '../pages/common/files.js';
+import { shortcutKey } from '../pages/common/keys.js';
+import { isLocal } from '../pages/frame/link_words.js';
+import { colorOf, initials } from '../pages/common/look.js';
+import { cleanTitle } from '../pages/common/title.js';
+import { isPersonal } from '../pages/common/token.js';
+import { reveal } from '../pages/history/reveal.js';
+import { onDarkPaper } from '../pages/common/dark_ink.js';
 
 globalThis.crypto ??= webcrypto; // Node.js 18 has no such global
 

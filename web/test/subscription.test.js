@@ -91,11 +91,10 @@ test('since and live begin at the cursor of the answer, and continue from it aft
   assert.deepEqual(violations, []);
 });
 
-test('last is asked for until a node answers, also one that sends everything; then the cursor counts', async () => {
+test('last is asked for until a node answers; then the cursor counts', async () => {
   for (const [last, mode, cursor, seq] of [
     [1, 'last', { [A]: 40 }, 41],
     [0, 'last', { [A]: 41 }, 42],
-    [1, 'full', {}, 1], // a node of 0.4.0
   ]) {
     const { node, got, violations } = await open({}, { last });
     await node.reconnect();

@@ -5,11 +5,11 @@ import { deflateSync } from 'node:zlib';
 import { getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import * as Y from 'yjs';
-import { applyDelta, deltaOf } from '../history/text_delta.js';
-import { encodeVersion } from '../history/text_versions.js';
-import { channelOfRoom } from '../text/channel.js';
-import { editBetween, readContent, writeContent } from '../text/content.js';
-import { peopleIn } from '../text/people.js';
+import { applyDelta, deltaOf } from '../pages/text/versions/text_delta.js';
+import { encodeVersion } from '../pages/text/versions/text_versions.js';
+import { channelOfRoom } from '../pages/text/channel.js';
+import { editBetween, readContent, writeContent } from '../pages/text/versions/content.js';
+import { peopleIn } from '../pages/text/people.js';
 import { TextRoom, seeded } from './support/text_room.js';
 
 const SEEDS = Number(process.env.INKMESH_TEXT_SEEDS ?? 12);

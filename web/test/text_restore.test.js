@@ -4,7 +4,7 @@ import { getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import { prosemirrorToYDoc, yXmlFragmentToProseMirrorRootNode } from '@tiptap/y-tiptap';
 import * as Y from 'yjs';
-import { restoreFragment } from '../text/restore.js';
+import { restoreFragment } from '../pages/text/restore.js';
 import { seeded } from './support/text_room.js';
 
 const schema = getSchema([StarterKit]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Tile } from '../pad/tile.js';
+import { Tile } from '../pages/pad/tile.js';
 
 /** Surfaces that list what was painted on them. `used` has those that are not freed. */
 function createTile() {

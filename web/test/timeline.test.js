@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Drawing, compareStrokes, shapeOf } from '../client/drawing.js';
-import { Timeline, readHistory } from '../history/index.js';
+import { Drawing, compareStrokes, shapeOf } from '../packages/client/drawing.js';
+import { Timeline, readHistory } from '../packages/history/index.js';
 import { stepThroughClearings } from './support/large_drawings.mjs';
 
 const WS1 = 'ws1~5k2m9x1q';

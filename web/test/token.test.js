@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InkmeshError, sendLeftovers } from '../client/inkmesh.js';
+import { InkmeshError, sendLeftovers } from '../packages/client/inkmesh.js';
 import { createClient } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';

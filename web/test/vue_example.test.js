@@ -6,7 +6,7 @@ import { transform } from 'esbuild';
 import * as vue from 'vue';
 import { compileScript, parse } from 'vue/compiler-sfc';
 import WebSocket from 'ws';
-import { open } from '../client/inkmesh.js';
+import { open } from '../packages/client/inkmesh.js';
 import { FakeCluster } from './support/fake_cluster.mjs';
 
 let cluster;

@@ -10,7 +10,7 @@ import sys
 import threading
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "web/python"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "web/packages/python"))
 import inkmesh  # noqa: E402
 
 

@@ -27,7 +27,7 @@ async function withRedis() {
 }
 
 async function withInkmesh() {
-  const { createAdapter } = await import('../../../web/socketio/index.js');
+  const { createAdapter } = await import('../../../web/packages/socketio/index.js');
   return { adapter: createAdapter({ discover: options.inkmesh }), subscribed: () => io.of('/').adapter.serverCount() };
 }
 

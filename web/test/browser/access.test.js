@@ -5,7 +5,7 @@ import WebSocket from 'ws';
 import { keepToasts } from '../../../tests/e2e/support/browser.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { sleep, until } from '../../../tests/e2e/support/process.mjs';
-import { InkmeshClient } from '../../client/inkmesh.js';
+import { InkmeshClient } from '../../packages/client/inkmesh.js';
 import { Fixture, allKept, deadAddress, draw, live, scribble, showsAll, state, when } from './fixture.mjs';
 
 const LINE = [[300, 300], [400, 350], [500, 300]]; // prettier-ignore

@@ -8,10 +8,12 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { compileScript, parse } from 'vue/compiler-sfc';
 import { launch } from '../../../tests/e2e/support/browser.mjs';
 import { drawn as withoutCopies } from '../../../tests/e2e/support/checker.mjs';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
+import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { ALLOW_LOCAL_NETWORK } from './fixture.mjs';
 
 const web = fileURLToPath(new URL('../..', import.meta.url));
@@ -31,7 +33,7 @@ after(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-const library = path.join(web, 'client/inkmesh.js');
+const library = path.join(web, 'packages/client/inkmesh.js');
 const bundle = (options) =>
   build({
     bundle: true,
@@ -83,7 +85,7 @@ const withNodes = (code) =>
     .replace("'inkmesh-client'", "'./inkmesh.js'");
 
 test('a page in ten lines, in the documentation and in the package', async () => {
-  for (const file of [`${docs}/apps/javascript.md`, `${web}/client/README.md`]) {
+  for (const file of [`${docs}/apps/javascript.md`, `${web}/packages/client/README.md`]) {
     const [html] = await blocks(file, 'html');
     const channel = `drawing_${path.basename(file, '.md')}`;
     const page = await open(withNodes(html).replace('drawing_dots', channel), await exported());
@@ -137,12 +139,37 @@ test('a React application', async () => {
   }
 });
 
+test('the components for React and Vue say that they have no access', async (t) => {
+  const { descriptor } = parse((await blocks(`${docs}/apps/web_apps.md`, 'vue'))[0]);
+  const vue = compileScript(descriptor, { id: 'dots', inlineTemplate: true }).content;
+  // Nodes refuse the channel in the first cluster, and the connection in the second.
+  for (const anonymous of ['{drawing_other: write}', '{}']) {
+    const { cluster: shut } = await startWithTokens(anonymous, 1);
+    t.after(() => shut.stop());
+    const discover = JSON.stringify(shut.nodes[0].http);
+    for (const source of [
+      `import { createRoot } from 'react-dom/client';
+      import { Dots } from './examples/react.jsx';
+      createRoot(document.body).render(<Dots channel="drawing_shut" discover=${discover} />);`,
+      `import { createApp } from 'vue';
+      ${vue.replace('import.meta.env.VITE_INKMESH', discover).replace('export default', 'const Dots =')};
+      createApp(Dots, { name: 'shut' }).mount(document.body);`,
+    ]) {
+      const html = '<!doctype html><body><script type="module" src="/example.js"></script>';
+      const page = await open(html, await bundled(source));
+      await page.getByText('You have no access to this drawing.').waitFor();
+      assert.deepEqual([await page.locator('svg').count(), page.faults], [0, []]);
+      await page.context().close();
+    }
+  }
+});
+
 /** Starts a program for Node: a file of the examples, or `{contents}`. */
 async function run(source, channel) {
   const file = path.join(folder, `${channel}.mjs`);
   const banner = { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" };
   const entry = source.contents
-    ? { stdin: { ...source, resolveDir: path.join(web, 'client') } }
+    ? { stdin: { ...source, resolveDir: path.join(web, 'packages/client') } }
     : { entryPoints: [path.join(docs, 'examples', source)] };
   await bundle({ ...entry, platform: 'node', outfile: file, banner });
   return spawn(process.execPath, [file, cluster.nodes[1].http, channel], { stdio: ['pipe', 'pipe', 'inherit'] });

@@ -4,7 +4,7 @@ import { after, afterEach, before, beforeEach, test } from 'node:test';
 import WebSocket from 'ws';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
-import { Editor, InkmeshClient } from '../../client/inkmesh.js';
+import { Editor, InkmeshClient } from '../../packages/client/inkmesh.js';
 import { Fixture, deadAddress, storedPublishes, when } from './fixture.mjs';
 
 const fixture = new Fixture(); // serves the page and the library, also while the node is down

@@ -8,7 +8,7 @@ import { Cluster, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs
 import { startDev } from '../../../tests/e2e/support/dev.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
-import { Editor, InkmeshClient } from '../../client/inkmesh.js';
+import { Editor, InkmeshClient } from '../../packages/client/inkmesh.js';
 import { ALLOW_LOCAL_NETWORK, deadAddress } from './fixture.mjs';
 
 const people = [];

@@ -154,7 +154,7 @@ test('strokes that a closed tab could not send are sent by the next tab', async 
   await fixture.open(0, 'closed', { page: second });
   await when(second, () => window.inkmesh.board.state().strokes === 1);
   assert.equal((await strokes(second))[0].client, client);
-  assert.notEqual((await state(second)).client, client);
+  assert.equal((await state(second)).client, client, 'it continues under that name');
   await context.close();
 });
 

@@ -5,7 +5,7 @@ import WebSocket from 'ws';
 import { Cluster, httpGet } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
 import { Random } from '../../../tests/faults/random.mjs';
-import { Editor, InkmeshClient } from '../../client/inkmesh.js';
+import { Editor, InkmeshClient } from '../../packages/client/inkmesh.js';
 import { Sharing, dataOf } from '../support/sharing.mjs';
 
 const clients = [];

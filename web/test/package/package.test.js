@@ -215,7 +215,7 @@ test('a page without a bundler loads it with a script tag', async () => {
   assert.match(await openPage(home), /^[12]$/);
   const script = await readFile(path.join(home, 'node_modules/inkmesh-client/inkmesh.min.js'));
   const bytes = gzipSync(script, { level: 9 }).length; // varies by about 30 bytes with the zlib of Node.js
-  assert.ok(bytes < 15 * 1024, `${bytes} bytes gzipped`);
+  assert.ok(bytes < 19 * 1024, `${bytes} bytes gzipped`);
 });
 
 test('Vite bundles it', async () => {
@@ -229,7 +229,7 @@ test('Vite bundles it', async () => {
 });
 
 test('the app in ten lines of inkmesh-excalidraw runs in a new Vite project', async () => {
-  const readme = await readFile(path.join(web, 'excalidraw/README.md'), 'utf8');
+  const readme = await readFile(path.join(web, 'packages/excalidraw/README.md'), 'utf8');
   const [, example] = readme.match(/```jsx\n(.*?)```/s);
   // Excalidraw shows its tools while it loads, but calls onChange only afterwards.
   const main = example

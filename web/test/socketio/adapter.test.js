@@ -7,7 +7,7 @@ import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { freePort, until } from '../../../tests/e2e/support/process.mjs';
 import { Relay } from '../../../tests/e2e/support/relay.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
-import { Emitter } from '../../socketio/index.js';
+import { Emitter } from '../../packages/socketio/index.js';
 import { Application, arrived } from './application.mjs';
 import { sendDuringKills } from './kills.mjs';
 

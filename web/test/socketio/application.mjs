@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { Server } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 import { until } from '../../../tests/e2e/support/process.mjs';
-import * as current from '../../socketio/index.js';
+import * as current from '../../packages/socketio/index.js';
 
 let applications = 0;
 

@@ -5,18 +5,16 @@ import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import { after, before, test } from 'node:test';
-import { releases } from '../../../tests/compat/released.mjs';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { run, until } from '../../../tests/e2e/support/process.mjs';
 import { Relay } from '../../../tests/e2e/support/relay.mjs';
 import { makeCertificate, startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Wire } from '../../../tests/e2e/support/wire.mjs';
-import { Client } from '../../server/index.js';
-import { Emitter } from '../../socketio/index.js';
+import { Client } from '../../packages/server/index.js';
+import { Emitter } from '../../packages/socketio/index.js';
 import { Application, arrived } from './application.mjs';
-import { importAdapter } from './releases.mjs';
+import { adapters } from './releases.mjs';
 
-const release030 = releases.find(({ name }) => name.endsWith('bf338d0'));
 let cluster, issuer;
 before(async () => {
   ({ cluster, issuer } = await startWithTokens('{}', 3));
@@ -38,7 +36,7 @@ function runClosingServer({ channel, options }, ending) {
     import { createServer, get } from 'node:http';
     import { setTimeout as sleep } from 'node:timers/promises';
     import { Server } from 'socket.io';
-    import { createAdapter } from './socketio/index.js';
+    import { createAdapter } from './packages/socketio/index.js';
     const adapter = createAdapter({ discover: '${cluster.nodes[2].http}', channel: '${channel}', token: '${options.token}', requestsTimeout: 60000 });
     const http = createServer().listen(0, '127.0.0.1');
     const io = new Server(http, { adapter });
@@ -202,9 +200,9 @@ test('a server that starts alone while a node is down waits for servers that may
   }
 });
 
-test('a server of 0.3.0 reaches the clients of a current one, also with requests', async (t) => {
+test('a server of the last release reaches the clients of a current one, also with requests', async (t) => {
   const { application, a, b, client } = await twoServers(t);
-  const old = await application.serve(cluster.nodes[2], {}, await importAdapter(release030));
+  const old = await application.serve(cluster.nodes[2], {}, adapters.last);
   await application.acquainted(application.servers);
   for (const one of [a, b, client]) one.on('ask', (answer) => answer('here'));
   old.emit('event', 'old');
@@ -232,8 +230,8 @@ test('a server that hangs is left out of each kind of request, also with a short
   assert.match(application.errors.join(), /the server it_hangs, last seen at the node ws3/);
 });
 
-test('the adapter of 0.3.0 still works, and its sessions and events are recovered after a deploy', async (t) => {
-  const old = await importAdapter(release030);
+test('the adapter of the last release still works, and its sessions and events are recovered after a deploy', async (t) => {
+  const old = adapters.last;
   const application = new Application({ server: { connectionStateRecovery: {} } });
   application.options.token = issuer.token({ [application.channel]: 'write' });
   t.after(() => application.stop());

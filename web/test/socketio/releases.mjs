@@ -1,15 +1,15 @@
-// The adapters of today and of kept releases.
+// The adapters of today and of the last release.
 import { rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { keptRelease, latest, unpack } from '../../../tests/compat/released.mjs';
+import { latest, unpack } from '../../../tests/compat/released.mjs';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
-import * as current from '../../socketio/index.js';
+import * as current from '../../packages/socketio/index.js';
 
-export async function importAdapter(release) {
+async function importReleased() {
   const folder = await temporaryFolder();
   try {
-    await unpack(path.join(release.folder, 'inkmesh-socketio.tgz'), folder);
+    await unpack(path.join(latest.home, 'inkmesh-socketio.tgz'), folder);
     await symlink(path.join(projectRoot, 'web/node_modules'), path.join(folder, 'node_modules'));
     return await import(pathToFileURL(path.join(folder, 'package/esm/index.js')));
   } finally {
@@ -17,9 +17,5 @@ export async function importAdapter(release) {
   }
 }
 
-/** `released` is 0.4.0, whose faults the differential tests must find. Applications may run it beside newer adapters. */
-export const adapters = {
-  current,
-  last: await importAdapter(latest),
-  released: await importAdapter(keptRelease('0.4.0')),
-};
+/** Applications run both side by side during a deploy. */
+export const adapters = { current, last: await importReleased() };

@@ -1,4 +1,4 @@
-import { InkmeshClient } from '../../client/inkmesh.js';
+import { InkmeshClient } from '../../packages/client/inkmesh.js';
 import { FakeClock, settle } from './fake_clock.mjs';
 import { FakeNetwork } from './fake_socket.mjs';
 

@@ -1,4 +1,4 @@
-/** A clock that a test moves. random() is constant. @implements {import('../../client/clock.js').Clock} */
+/** A clock that a test moves. random() is constant. @implements {import('../../packages/client/clock.js').Clock} */
 export class FakeClock {
   #now = 0;
   #timers = new Map();

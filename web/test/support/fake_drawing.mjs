@@ -1,5 +1,5 @@
-import { Emitter } from '../../client/emitter.js';
-import { readInk } from '../../pad/ink.js';
+import { Emitter } from '../../packages/client/emitter.js';
+import { readInk } from '../../pages/common/ink.js';
 
 /** A drawing without a client. `calls` has what was done to it, and `signals` what was sent. */
 export class FakeDrawing extends Emitter {

@@ -1,8 +1,12 @@
 import { FakeNetwork } from './fake_socket.mjs';
+import { parseReason } from '../../packages/client/errors.js';
 
 const POLL_STROKES_MAX = 40; // stands for 1 MiB
 const json = (status, body) => new Response(JSON.stringify(body), { status });
-const error = (status, code, message = code) => json(status, { type: 'error', code, message });
+const error = (status, code, reason = code) => {
+  const { text: message, problem } = parseReason(reason);
+  return json(status, { type: 'error', code, message, problem });
+};
 
 /**
  * Nodes with one log, which answer over HTTP and WebSockets, behind a proxy. The time is that of the client's fake clock. Each stroke
@@ -22,8 +26,6 @@ export class FakeHttp extends FakeNetwork {
   delayMs = () => 10;
   /** May answer a request in place of the node. @type {(request: object) => Response | undefined} */
   intercept = () => undefined;
-  /** The hosts that run release 0.4.0. */
-  old = new Set();
   complete = true;
   /** Each answer is incomplete at first, and complete after this time. */
   completeAfterMs = Infinity;
@@ -134,7 +136,7 @@ export class FakeHttp extends FakeNetwork {
     const seconds = this.check(token);
     if (typeof seconds === 'string') return error(401, 'unauthorized', seconds);
     if (kind === 'strokes' && body) return json(201, this.#store(host, channel, body.client, body));
-    if (this.old.has(host) || (first !== 'welcome' && kind !== 'events')) return error(404, 'not_found');
+    if (first !== 'welcome' && kind !== 'events') return error(404, 'not_found');
     if (kind) return this.#events(request, channel);
     const client = query.get('client') + (token?.startsWith('other') ? '-other' : '');
     return json(200, { type: 'welcome', node: host, client, limits: this.limits, token_expires_in_s: seconds });

@@ -5,18 +5,34 @@ export class FakeBrowser {
   /** How many were begun. */
   transactions = 0;
   #databases = new Set();
-  #held = new Set();
+  #held = new Map();
 
   install() {
-    const session = new Map();
-    const globals = {
-      indexedDB: { open: () => answer(this.#connect()) },
-      IDBKeyRange: { bound: (first, last) => ({ first, last }) },
-      navigator: { locks: { request: (name, _, run) => this.#lock(name, run) } },
-      sessionStorage: { getItem: (key) => session.get(key) ?? null, setItem: (key, value) => session.set(key, value) },
-    };
+    const globals = this.globalsOf({ session: new Map(), answer: setImmediate, commit: setImmediate });
     for (const name in globals) Object.defineProperty(globalThis, name, { value: globals[name], configurable: true });
     return this;
+  }
+
+  /**
+   * The globals of one of several pages.
+   *
+   * @param {object} page
+   * @param {Map<string, string>} page.session Its tab's sessionStorage.
+   * @param {(done: () => void) => void} page.answer Schedules the answer to a read.
+   * @param {(done: () => void) => void} page.commit Schedules the end of a transaction that has just begun.
+   */
+  globalsOf(page) {
+    return {
+      indexedDB: { open: () => answer(page, this.#connect(page)) },
+      IDBKeyRange: { bound: (first, last) => ({ first, last }) },
+      navigator: { locks: { request: (name, _, run) => this.#lock(page, name, run) } },
+      sessionStorage: webStorageOf(page.session),
+    };
+  }
+
+  /** A page has ended. @param {object} page As for globalsOf(). */
+  releaseLocks(page) {
+    for (const [name, holder] of this.#held) if (holder === page) this.#held.delete(name);
   }
 
   /** The person clears the site's data. */
@@ -28,21 +44,21 @@ export class FakeBrowser {
     }
   }
 
-  async #lock(name, run) {
+  async #lock(page, name, run) {
     if (this.#held.has(name)) return run(null);
-    this.#held.add(name);
+    this.#held.set(name, page);
     await run({ name });
     return this.#held.delete(name);
   }
 
-  #connect() {
+  #connect(page) {
     const database = {
       close: () => this.#databases.delete(database),
-      transaction: (name) => {
+      transaction: (name, mode) => {
         if (!this.#databases.has(database)) throw new DOMException('closed', 'InvalidStateError');
         ++this.transactions;
-        const transaction = { objectStore: () => storeOf(this.stores[name]), commit() {}, oncomplete() {} };
-        setImmediate(() => transaction.oncomplete());
+        const transaction = { objectStore: () => storeOf(page, this.stores[name]), commit() {}, oncomplete() {} };
+        if (mode === 'readwrite') page.commit(() => transaction.oncomplete());
         return transaction;
       },
     };
@@ -51,7 +67,14 @@ export class FakeBrowser {
   }
 }
 
-function storeOf(entries) {
+/** sessionStorage or localStorage. @param {Map<string, string>} items */
+export const webStorageOf = (items) => ({
+  getItem: (key) => items.get(key) ?? null,
+  setItem: (key, value) => items.set(key, value),
+  removeItem: (key) => items.delete(key),
+});
+
+function storeOf(page, entries) {
   const inside = ({ first }) =>
     [...entries]
       .map(([key, value]) => [JSON.parse(key), value])
@@ -59,16 +82,30 @@ function storeOf(entries) {
   return {
     put: (value, key) => entries.set(JSON.stringify(key), structuredClone(value)),
     delete: (key) => entries.delete(JSON.stringify(key)),
-    get: (key) => answer(entries.get(JSON.stringify(key))),
-    getAll: (range) => answer(inside(range).map(([, value]) => value)),
-    getAllKeys: (range) => answer(inside(range).map(([key]) => key)),
-    index: () => ({ getAllKeys: () => answer([...entries.keys()].map((key) => JSON.parse(key))) }),
+    get: (key) => answer(page, entries.get(JSON.stringify(key))),
+    getAll: (range) =>
+      answer(
+        page,
+        inside(range).map(([, value]) => value),
+      ),
+    getAllKeys: (range) =>
+      answer(
+        page,
+        inside(range).map(([key]) => key),
+      ),
+    index: () => ({
+      getAllKeys: () =>
+        answer(
+          page,
+          [...entries.keys()].map((key) => JSON.parse(key)),
+        ),
+    }),
   };
 }
 
-function answer(result) {
+function answer(page, result) {
   const request = new EventTarget();
-  setImmediate(() => {
+  page.answer(() => {
     request.dispatchEvent(new Event('success'));
     request.onsuccess();
   });

@@ -43,8 +43,8 @@ export function openPage(address = 'boards') {
   const page = {
     requests: [],
     answer: () => Promise.reject(new TypeError('no network')),
-    /** A module of common/ with a new state. What it imports keeps its state. */
-    load: (name) => import(`../../common/${name}?page=${number}`),
+    /** A module, by its path from pages/common/, with a new state. What it imports keeps its state. */
+    load: (name) => import(`../../pages/common/${name}?page=${number}`),
     /** As another tab does. */
     store(session) {
       globalThis.localStorage.set('inkmesh.session', JSON.stringify(session));

@@ -1,7 +1,7 @@
 // Cases with many strokes. Unit tests run them small. The workload large_drawings runs them at full size, and measures them.
 import assert from 'node:assert/strict';
-import { Drawing, Editor, compareStrokes } from '../../client/inkmesh.js';
-import { Timeline } from '../../history/index.js';
+import { Drawing, Editor, compareStrokes } from '../../packages/client/inkmesh.js';
+import { Timeline } from '../../packages/history/index.js';
 import { createClient, stroke } from './client_fixture.mjs';
 import { settle } from './fake_clock.mjs';
 

@@ -1,4 +1,4 @@
-/** A storage that outlives the clients of a test. @implements {import('../../client/storage.js').Storage} */
+/** A storage that outlives the clients of a test. @implements {import('../../packages/client/storage.js').Storage} */
 export class MemoryStorage {
   #entries = new Map();
 

@@ -1,6 +1,6 @@
 // Opens and closes subscriptions and Editors of one client and channel at random. Each has a reference with a client of its own.
 import assert from 'node:assert/strict';
-import { Drawing, Editor } from '../../client/inkmesh.js';
+import { Drawing, Editor } from '../../packages/client/inkmesh.js';
 
 const USERS_MAX = 5;
 /** The `data` objects that any user has got. Applications may change them. */

@@ -1,5 +1,5 @@
-import { InkmeshClient } from '../../client/inkmesh.js';
-import { NumberRanges } from '../../client/number_ranges.js';
+import { InkmeshClient } from '../../packages/client/inkmesh.js';
+import { NumberRanges } from '../../packages/client/number_ranges.js';
 import { URLS } from './client_fixture.mjs';
 import { FakeClock } from './fake_clock.mjs';
 import { FakeNetwork } from './fake_socket.mjs';

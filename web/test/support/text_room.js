@@ -1,18 +1,18 @@
 // A text with its history, without nodes or a browser: one log of strokes, one Yjs document, and pages whose messages are delayed.
 import * as Y from 'yjs';
-import { Emitter } from '../../client/emitter.js';
-import { VersionLog } from '../../history/text_log.js';
-import { Recorder } from '../../history/text_recorder.js';
-import { contentOf, readTextSteps } from '../../history/text_steps.js';
-import { UnrecordedWords } from '../../history/text_unrecorded.js';
-import { Versions } from '../../history/text_versions.js';
-import { Timeline } from '../../history/timeline.js';
+import { Emitter } from '../../packages/client/emitter.js';
+import { VersionLog } from '../../pages/text/versions/text_log.js';
+import { Recorder } from '../../pages/text/versions/text_recorder.js';
+import { contentOf, readTextSteps } from '../../pages/text/versions/text_steps.js';
+import { UnrecordedWords } from '../../pages/text/versions/text_unrecorded.js';
+import { Versions } from '../../pages/text/versions/text_versions.js';
+import { Timeline } from '../../packages/history/timeline.js';
 
 const ORIGIN = 'ws1~a';
 const TICK_MS = 500;
 const STEP_MS = 50;
 
-/** @typedef {import('../../history/timeline.js').Stroke} Stroke */
+/** @typedef {import('../../packages/history/timeline.js').Stroke} Stroke */
 
 /** Mulberry32. @param {number} seed */
 export function seeded(seed) {

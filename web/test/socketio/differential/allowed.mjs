@@ -23,10 +23,9 @@ export const createChildren = (io, names) => names.forEach((name) => io.of(name)
 
 // 6. Instances lose their class in socket.data and in the events of an emitter, which has no parser. serverSideEmit() carries JSON and
 //    binary data only.
-export function valuesFor(parser, adapter) {
+export function valuesFor(parser) {
   const bigInts = parser === 'default' ? {} : BIG_INTS;
-  // The adapter of 0.4.0 gets these wrong.
-  const toJson = parser === 'default' && adapter !== 'mixed' ? TO_JSON : {};
+  const toJson = parser === 'default' ? TO_JSON : {};
   return {
     event: { ...PLAIN, ...BUILT_IN, ...INSTANCES, ...bigInts, ...toJson },
     emitter: { ...PLAIN, ...BUILT_IN, ...toJson, ...(parser === 'default' ? INSTANCES : bigInts) },

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe as suite, test } from 'node:test';
 import { Cluster } from '../../../../tests/e2e/support/cluster.mjs';
 import { sleep, until } from '../../../../tests/e2e/support/process.mjs';
-import { Reader } from '../../../socketio/reader.js';
+import { InkmeshAdapter } from '../../../packages/socketio/adapter.js';
+import { Reader } from '../../../packages/socketio/reader.js';
 import { OnInkmesh, OnRedis } from './redis/fleet.mjs';
 import { CALLS } from './redis/run.mjs';
 import { scriptOf as redisScriptOf } from './redis/script.mjs';
@@ -82,12 +83,12 @@ suite('no call fails that works with Redis', () => {
     });
   }
 
-  test('the comparison finds that fetchSockets() of 0.4.0 rejects after the loss of a machine', async () => {
-    const script = redisScriptOf(0, 'released');
-    script.servers = script.servers.map((options) => ({ ...options, requestsTimeout: 5_000 }));
-    script.steps = [{ phase: 'fault', type: 'fetchSockets', server: 0, to: 'all' }];
+  test('the comparison finds a call that rejects after the loss of a machine', async (t) => {
+    t.mock.method(InkmeshAdapter.prototype, 'allRooms', () => Promise.reject(new Error('a deliberate bug')));
+    const script = redisScriptOf(0);
+    script.steps = [{ phase: 'fault', type: 'allRooms', server: 0, to: 'all' }];
     const [failure] = await playOnRedis([script]);
-    assert.match(failure.message, /^fetchSockets .*timeout reached/);
+    assert.match(failure.message, /^allRooms .*a deliberate bug/);
   });
 });
 

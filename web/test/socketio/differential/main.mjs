@@ -9,7 +9,7 @@ const USAGE = `Compares several Socket.IO servers with one, or with the same ser
   --oracle NAME   server or redis (server)
   --seed N        the first seed (0)
   --seeds N       how many (1)
-  --adapter NAME  current, released or mixed (current, and mixed for every fifth seed)
+  --adapter NAME  current, last or mixed (current, and mixed for every fifth seed)
   --clusters N    how many run at once, each with ${GROUP} seeds, or ${REDIS_GROUP} against Redis (3)
   --no-shrink     do not shrink the first failure. Those against Redis are never shrunk`;
 
@@ -24,7 +24,7 @@ if (
   values.help ||
   !hasNumbers ||
   !['server', 'redis'].includes(oracle) ||
-  ![undefined, 'current', 'released', 'mixed'].includes(values.adapter)
+  ![undefined, 'current', 'last', 'mixed'].includes(values.adapter)
 ) {
   console.log(USAGE);
   process.exit(values.help ? 0 : 2);

@@ -40,7 +40,7 @@ function faultOf(group) {
   return { kind: FAULTS[group % FAULTS.length], node: below(3), quietMs, ms };
 }
 
-/** `adapter`: current, released or mixed. By default every fifth seed is mixed. */
+/** `adapter`: current, last or mixed. By default every fifth seed is mixed. */
 export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const { below, chance, pick, weighted } = randomOf(seed);
   const isMixed = adapter === 'mixed';
@@ -50,13 +50,13 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const [usual, other] = [pick(namespaces), pick(namespaces)];
   const nsp = () => (chance(0.85) ? usual : other);
   const value = (use) => {
-    const name = pick(Object.keys(valuesFor(parser, adapter)[use]));
+    const name = pick(Object.keys(valuesFor(parser)[use]));
     return name.startsWith('long') && chance(0.85) ? value(use) : name; // long ones are costly
   };
   // A number stands for the id of that client.
   const rooms = (share) => [...ROOMS, below(CLIENTS)].filter(() => chance(share));
   const targets = () => ({ nsp: nsp(), to: rooms(0.25), except: rooms(0.08) });
-  const release = () => (isMixed ? pick(['current', 'last', 'released']) : adapter);
+  const release = () => (isMixed ? pick(['current', 'last']) : adapter);
   const client = () => below(CLIENTS);
   const options = (node) => ({
     release: release(),

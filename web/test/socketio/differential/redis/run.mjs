@@ -119,8 +119,7 @@ export class Run {
   }
 
   #call(index, call, step = call) {
-    const { release, requestsTimeout } = this.#servers[index].options;
-    if (this.script.adapter === 'mixed' && release !== 'current') return;
+    const { requestsTimeout } = this.#servers[index].options;
     const limitMs = call.type === 'emitWithAck' ? call.timeoutMs : requestsTimeout;
     const changes = this.#servers.map((server) => server.changes);
     const [theirs, ours] = this.fleets.map((fleet) => outcomeOf(CALLS[call.type](fleet.servers[index], call, fleet)));
@@ -184,7 +183,7 @@ export class Run {
   async #converge() {
     await Promise.all(this.#pending.splice(0));
     const names = this.#living.flatMap((i) => this.#servers[i].options.clients.map((_, k) => `${i}.${k}`)).sort();
-    for (const index of this.#living.filter((i) => this.#servers[i].options.release === 'current')) {
+    for (const index of this.#living) {
       await until(`server ${index} finds all clients`, async () => {
         const found = this.failure ? names : await CALLS.fetchSockets(this.fleets[1].servers[index], { to: 'all' });
         return isDeepStrictEqual(found.sort(), names);

@@ -10,13 +10,13 @@ const OUTAGES = ['killMachine', 'killNode', 'freezeNode', 'freezeMachine', 'stop
 const CALLS = { fetchSockets: 5, emitWithAck: 5, serverSideEmitWithAck: 2, allSockets: 1, allRooms: 1, serverCount: 1 };
 const CHANGES = { emit: 3, kill: 1, restart: 2, start: 1 };
 
-/** `adapter`: current, released or mixed. */
+/** `adapter`: current, last or mixed. */
 export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const group = Math.floor(seed / GROUP);
   const shared = randomOf(`outage ${group}`);
   const { below, chance, pick, weighted } = randomOf(`redis ${seed}`);
   const options = () => ({
-    release: adapter === 'mixed' ? pick(['current', 'last', 'released']) : adapter,
+    release: adapter === 'mixed' ? pick(['current', 'last']) : adapter,
     requestsTimeout: pick([300, 2_000, USUAL_MS, USUAL_MS]),
     clients: Array.from({ length: 1 + below(2) }, () => ROOMS.filter(() => chance(0.6))),
   });

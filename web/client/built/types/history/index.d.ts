@@ -1,2 +1,0 @@
-export { readHistory } from "./load.js";
-export { Timeline } from "./timeline.js";

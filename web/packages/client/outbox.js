@@ -1,0 +1,534 @@
+import { Alarm } from './clock.js';
+import { InkmeshError, checkChannel, checkSize, isTemporary } from './errors.js';
+import { NumberRanges, REMOVES_BYTES_MAX } from './number_ranges.js';
+import { OutboxKeeper } from './outbox_keeper.js';
+
+const OUTSTANDING_MAX = 64;
+const TRANSIT_MS_MAX = 16_000; // on the slowest line. More publishes would delay everything else there
+export const DATA_BYTES_MAX = 64 * 1024;
+const MORE_BYTES_MAX = 30_464; // what a publish may have besides the largest data. More does not fit into a frame of 96 KiB
+const ACK_MS = 4_000; // without an acknowledgement for this long, send again
+const ACK_MS_MAX = 30_000;
+const RETRY_MS = 500;
+export const SLOWEST = 4; // bytes per millisecond of a line that counts as healthy
+const MOVING_MS = 150; // a shape whose last version is younger than this is still being moved
+const HTTP_DRAG_MS = 100; // between the requests of a drag
+const LEAVE_AFTER_MS = 4_000; // without a successful publish, change the node; doubled each time
+const LEAVE_AFTER_MS_MAX = 60_000;
+
+/**
+ * The publishes without an acknowledgement. Each gets an op, is stored, and is sent until a node acknowledges it.
+ *
+ * The first op is the time in microseconds. So an op never stands for two strokes, although pages with the same client name
+ * follow each other. Should a clock be set back, nodes refuse a repeated op, and the Editor publishes with another one.
+ *
+ * The line can end after any message, and a node can delay one publish and store the next. These rules leave a right drawing all the same:
+ *   - The successor of a waiting version is held until the node has stored that version. Then it removes the version by its number.
+ *   - A removal without data is held until the node has stored the channel's earlier additions, unless those wait for room.
+ *   - Additions are held until the node has stored earlier cancelled ones. An undo would otherwise be painted below what it brings back.
+ *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
+ * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
+ *
+ * @typedef {object} Entry
+ * @property {number} op
+ * @property {string} channel
+ * @property {unknown} [data]
+ * @property {import('./number_ranges.js').Removes} [removes] Has `data`, `removes` or both.
+ * @property {boolean} [replace] The protocol's field.
+ * @property {boolean} [cancelled] The stroke is removed as soon as its number is known. Events also say so of a replaced version.
+ * @property {number} [chain] The versions of a shape that replaced each other while they waited have the op of the first.
+ * @property {boolean} [lacksNumber] In the storage: `removes` does not name its predecessor yet, so it can still be changed.
+ * @property {number} [after] It is held until the publish with this op has ended.
+ * @property {string} [owner] See Owner.
+ * @property {boolean} [isParked] Its tab does not send it now, so any other tab of its owner may.
+ * @property {string} [client] The client's name, as nodes have made it.
+ *
+ * @typedef {object} Progress
+ * @property {number} bytes
+ * @property {number} sent How many attempts may have stored it.
+ * @property {number} addedAt
+ * @property {number} dueAt
+ * @property {number} [drops] It is held until the storage has forgotten so many dropped publishes.
+ * @property {number} [limit] The drawing's size limit, if that has delayed it.
+ * @property {boolean} [isGuess] Its owner is.
+ * @property {boolean} [isLoaded] An earlier page has made it.
+ * @property {Waiting} [previous] The version that it replaces, while that waits.
+ * @property {Waiting} [next] The version that replaces it.
+ * @property {{origin: string, seq: number, node: string, isRemoved?: boolean}[]} copies Its known numbers, and who has told each.
+ *     `isRemoved`: another publish removes it.
+ * @property {Promise<object>} acked
+ * @property {Function} resolve
+ * @property {Function} refuse
+ *
+ * @typedef {Entry & Progress} Waiting
+ */
+export class Outbox {
+  /** The error code for which a node delayed a publish. Undefined after the next acknowledgement. @type {string | undefined} */
+  trouble;
+  /** How long the slowest line needs for the publishes that no node has answered. */
+  transitMs = 0;
+  #alarm;
+  #inkmesh;
+  #keeper;
+  /** Of the present owner, by op. @type {Map<number, Waiting>} */
+  #entries = new Map();
+  /** Of other owners. @type {Waiting[]} */
+  #parked = [];
+  /**
+   * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
+   *
+   * @type {Map<string, Waiting>}
+   */
+  #full = new Map();
+  #leaving;
+  /** The id of the connection's node, once it is known whose connection it is. @type {string | undefined} */
+  #node;
+  #unauthorized; // the error, while nodes refuse the client's token
+  #leaveAfterMs = LEAVE_AFTER_MS;
+  #pausedUntil = 0;
+  #nextOp;
+
+  /** @param {import('./inkmesh_client.js').InkmeshClient} inkmesh */
+  constructor(inkmesh) {
+    const { _clock: clock } = inkmesh;
+    this.#inkmesh = inkmesh;
+    this.#alarm = new Alarm(clock, () => this.pump());
+    this.#leaving = new Alarm(clock, () => {
+      this.#leaveAfterMs = Math.min(2 * this.#leaveAfterMs, LEAVE_AFTER_MS_MAX);
+      inkmesh._connection.leave();
+    });
+    this.#keeper = new OutboxKeeper(inkmesh, () => this.load());
+    inkmesh._storage?.onLost?.(() => this.#keeper.restore(this.#all.map(recordOf)));
+    this.#nextOp = Math.floor(1_000 * clock.now()) + 1;
+  }
+
+  get size() {
+    return this.#entries.size;
+  }
+
+  /** How many publishes would be lost if the page ended now. */
+  get unkept() {
+    return this.#keeper.unkept.size;
+  }
+
+  /** The publishes without an acknowledgement, in the order in which they are sent. @returns {Entry[]} */
+  get waiting() {
+    return [...this.#entries.values()].map(viewOf);
+  }
+
+  /** The channels whose additions wait for room. @returns {{channel: string, limit?: number}[]} */
+  get full() {
+    return [...this.#full.values()].map(({ channel, limit }) => ({ channel, limit }));
+  }
+
+  get #all() {
+    return [...this.#parked, ...this.#entries.values()].sort((a, b) => a.op - b.op);
+  }
+
+  /** Loads the publishes that an earlier page with this client name left. */
+  async load() {
+    const stored = await this.#keeper.load();
+    const lastOwner = stored.at(-1)?.owner;
+    if (lastOwner) await this.#inkmesh._owner.suppose(lastOwner);
+    const known = new Set(this.#all.map(({ op }) => op));
+    /** @type {Map<number, Waiting>} By chain. */
+    const last = new Map();
+    for (const record of stored.filter(({ op }) => !known.has(op)).sort((a, b) => a.op - b.op)) {
+      const entry = this.#waitingOf({ ...record, isLoaded: true }, 1); // it may have been sent
+      link(last.get(entry.chain), entry);
+      last.set(entry.chain ?? entry.op, entry);
+      this.#parked.push(entry);
+    }
+    this.sort();
+  }
+
+  /**
+   * Takes the present owner's publishes, and parks the others.
+   *
+   * @param {boolean} [isOther] Another person is there now.
+   */
+  sort(isOther) {
+    const inkmesh = this.#inkmesh;
+    const { _owner: owner } = inkmesh;
+    const [all, before] = [this.#all, this.#entries];
+    this.#entries = new Map();
+    this.#parked = [];
+    for (const entry of all) {
+      if (!entry.isGuess && !owner.has(entry)) {
+        this.#park(entry);
+        continue;
+      }
+      this.#entries.set(entry.op, entry);
+      if (entry.previous && !this.#entries.has(entry.previous.op)) {
+        entry.previous.next = undefined; // another person's
+        entry.previous = entry.chain = undefined;
+      }
+      if (entry.client?.length > inkmesh.client.length && !inkmesh.state.node) inkmesh.client = entry.client;
+      const isAdopted = entry.owner === undefined && owner.id && !owner.isGuess && inkmesh.state.node;
+      const isStamped = entry.isGuess || isAdopted;
+      if (isStamped || entry.isParked)
+        this.#store(Object.assign(entry, isStamped && owner.stamp, { isParked: undefined }));
+    }
+    const hasParked = this.#parked.some(({ op }) => before.has(op));
+    if (hasParked) this.#full.clear();
+    if (isOther || hasParked || this.#entries.size > before.size) inkmesh.emit('_switched', isOther, hasParked);
+    inkmesh._changed();
+    this.pump();
+  }
+
+  /**
+   * @param {string} channel
+   * @param {Pick<Entry, 'data' | 'removes' | 'replace' | 'after'>} content With `removes`, `data` may be undefined.
+   * @param {number} [replaced] The op of the version that this one replaces. Nothing follows from it if that waits no longer.
+   * @returns {{op: number, acked: Promise<object>}}
+   */
+  add(channel, { data, removes, replace, after }, replaced) {
+    checkChannel(channel);
+    checkSize('removes', removes, REMOVES_BYTES_MAX);
+    // A copy: nodes compare the data of repeated publishes.
+    const copy = JSON.parse(checkSize('a publish', { data, removes }, this.#inkmesh.dataBytesMax + MORE_BYTES_MAX));
+    if (!('data' in copy || removes)) throw new InkmeshError('bad_message', 'no JSON');
+    const { stamp } = this.#inkmesh._owner;
+    const entry = this.#waitingOf({ op: this.#nextOp, channel, ...copy, replace, after, ...stamp }, 0);
+    this.#entries.set(entry.op, entry);
+    if (removes || replaced) entry.drops = this.#keeper.drops.begun;
+    const previous = this.#entries.get(replaced);
+    if (previous && !isUnwanted(previous)) link(previous, entry);
+    this.#store(entry);
+    if (entry.previous) {
+      // The first version in the queue keeps its turn. Otherwise the last shapes of a large selection would not move during a drag.
+      // Over HTTP, such outdated versions would delay the last ones.
+      const keepsTurn = !previous.previous && this.#node && !this.#inkmesh._fallback.isOn;
+      if (isSpare(previous) && !keepsTurn) this.#drop(previous);
+      else this.#removeCopies(previous);
+      this.#inkmesh.emit('_replaced', replaced);
+    }
+    this.#inkmesh._changed();
+    this.pump();
+    return { op: entry.op, acked: entry.acked };
+  }
+
+  /**
+   * Takes back a publish that has no acknowledgement. If it was never sent, it is dropped. Otherwise a node may have stored
+   * it: then it is repeated until its number is known, and its stroke is removed.
+   *
+   * @param {number} op
+   * @returns {boolean} False if no such publish waits.
+   */
+  cancel(op) {
+    const entry = this.#entries.get(op);
+    if (!entry) return false;
+    entry.cancelled = true;
+    this.#store(entry); // also before it is dropped: a page that ends now may keep it in the storage
+    if (entry.sent) this.#removeCopies(entry);
+    else this.#drop(entry);
+    this.pump();
+    return true;
+  }
+
+  /**
+   * Erases a shape whose last version waits.
+   *
+   * @param {number} op
+   * @returns {import('./number_ranges.js').Removes} What the caller must remove: the known numbers of the waiting versions, and of those
+   *     that they replace.
+   */
+  erase(op) {
+    const removes = [];
+    const versions = [];
+    for (let entry = this.#entries.get(op); entry; entry = entry.previous) {
+      removes.push(entry.removes, ...entry.copies.map(numberOf));
+      versions.push(entry);
+    }
+    for (const entry of versions) {
+      entry.cancelled = true;
+      for (const copy of entry.copies) copy.isRemoved = true;
+      this.#store(entry);
+      if (!entry.sent) this.#drop(entry);
+    }
+    return joinRemoves(...removes);
+  }
+
+  /** Whether the publish waits, and its stroke is not wanted any more. */
+  isCancelled(op) {
+    return isUnwanted(this.#entries.get(op) ?? {});
+  }
+
+  /** @param {import('./drawing.js').Stroke[]} strokes What the node has sent of a channel. */
+  arrived(channel, strokes) {
+    let isAnyOwn = false;
+    for (const { client, op, origin, seq } of strokes) {
+      const entry = client === this.#inkmesh.client && this.#entries.get(op);
+      if (entry?.channel !== channel || !entry.sent) continue;
+      this.#numbered(entry, origin, seq);
+      isAnyOwn = true;
+    }
+    if (isAnyOwn) this.pump();
+  }
+
+  /** The channel was deleted. Nodes refuse all publishes to it. */
+  channelDeleted(channel, error) {
+    for (const entry of [...this.#entries.values()]) if (entry.channel === channel) this.#refuse(entry, error);
+    this.pump();
+  }
+
+  /** A new connection: everything is sent again. */
+  connected(node) {
+    this.#node = node;
+    this.#pausedUntil = 0;
+    this.#unauthorized = undefined;
+    for (const entry of this.#all) entry.dueAt = 0;
+    for (const [channel, { previous }] of this.#full) if (previous) this.#full.delete(channel); // this node may lack that version
+    this.sort();
+  }
+
+  /** @param {boolean} isClosed The client is closed. */
+  disconnected(isClosed) {
+    this.#node = undefined;
+    this.#alarm.clear();
+    this.#leaving.clear();
+    if (isClosed) this.#keeper.stop();
+  }
+
+  /** Nodes refuse the client's token. The publishes stay, but nobody should wait for them. Returns the error. */
+  unauthorized(error) {
+    this.#unauthorized = error;
+    for (const { refuse } of this.#all) refuse(error);
+    return error;
+  }
+
+  /** Sends the publishes that are due, as far as their order and the limits of outstanding ones allow. */
+  pump() {
+    const now = this.#inkmesh._clock.now();
+    this.transitMs = 0;
+    if (!this.#node) return;
+    if (now < this.#pausedUntil) return this.#alarm.set(this.#pausedUntil - now);
+    let next = Infinity;
+    let outstanding = 0;
+    // HTTP requests overtake each other, so only one is on its way. The others stay unsent, and are dropped at no cost.
+    const most = this.#inkmesh._fallback.isOn ? 1 : OUTSTANDING_MAX;
+    const isStored = ({ copies }) => copies.some((copy) => copy.node === this.#node);
+    const unstored = new Set(); // the channels of additions
+    const unwanted = new Set(); // ... and of those that are cancelled
+    for (const entry of this.#entries.values()) {
+      const { channel, previous } = entry;
+      const isAddition = entry.data !== undefined;
+      const refused = this.#full.get(channel);
+      if (entry.isGuess) break;
+      if (isSpare(entry) && now - entry.next.addedAt >= MOVING_MS) {
+        this.#drop(entry);
+        continue;
+      }
+      if (refused !== entry) {
+        if ((refused && isAddition) || this.#entries.has(entry.after)) continue;
+        // Later additions wait, too: they are painted in the order in which they are stored.
+        if (previous && !isStored(previous)) break;
+        if (entry.drops > this.#keeper.drops.done || (isAddition && unwanted.has(channel) && !entry.cancelled)) break;
+        if (outstanding >= most || this.transitMs > TRANSIT_MS_MAX) break;
+        outstanding += entry.chain ? 2 : 1; // a drag would otherwise fill the history as fast as the line allows
+        if (!isAddition && unstored.has(channel)) continue;
+        if (isAddition && !isStored(entry)) unstored.add(channel);
+        if (isAddition && !isStored(entry) && entry.cancelled) unwanted.add(channel);
+        this.transitMs += entry.bytes / SLOWEST;
+      }
+      if (entry.dueAt <= now && !this.#send(entry, now)) return;
+      next = Math.min(next, entry.dueAt);
+    }
+    if (next < Infinity) this.#alarm.set(next - now);
+  }
+
+  #send(entry, now) {
+    const { op, channel, data, removes, replace, sent } = entry;
+    const publish = { type: 'publish', channel, op, retry: sent > 0 || undefined, data, removes, replace };
+    if (!this.#inkmesh._request(publish, (answer) => this.#answered(entry, answer))) return false;
+    entry.dueAt = now + Math.min(ACK_MS * 1.5 ** sent, ACK_MS_MAX) + this.transitMs;
+    ++entry.sent;
+    return true;
+  }
+
+  #answered(entry, answer) {
+    const { op, channel } = entry;
+    const { type, code, origin, seq, removed } = answer;
+    if (this.#entries.get(op) !== entry) return; // a repetition was answered before
+    if (type === 'ack') {
+      this.trouble = undefined;
+      this.#leaveAfterMs = LEAVE_AFTER_MS;
+      this.#leaving.clear();
+      // Before the entry is removed: if the page ends in between, the entry is sent again.
+      if (!removed) this.#numbered(entry, origin, seq);
+      this.#acknowledge(entry, answer);
+    } else if (isTemporary(code)) {
+      this.#delay(entry, answer);
+    } else if (code === 'op_reused' && entry.lacksNumber) {
+      this.#acknowledge(entry, { channel, removed: true }); // an earlier page has sent it with a number that the storage never got
+    } else if (code === 'forbidden' && entry.isLoaded && !this.#inkmesh._isOpen(channel)) {
+      // An earlier page has left it for another drawing, which this page's token need not allow.
+      for (const other of this.#entries.values()) if (other.channel === channel && other.isLoaded) this.#park(other);
+      this.#inkmesh._changed();
+    } else {
+      const error = new InkmeshError(code, answer.message);
+      if (code === 'deleted') this.channelDeleted(channel, error);
+      else this.#refuse(entry, error);
+    }
+    this.pump();
+  }
+
+  #acknowledge(entry, ack) {
+    if (entry.next) entry.next.previous = undefined;
+    if (entry.next && this.#inkmesh._fallback.isOn) this.#pausedUntil = this.#inkmesh._clock.now() + HTTP_DRAG_MS;
+    this.#remove(entry);
+    entry.resolve({ ...ack, op: entry.op });
+    this.#inkmesh.emit('ack', viewOf(entry), ack);
+  }
+
+  /**
+   * All publishes wait for as long as the node asks. If that goes on, another node may accept them. A drawing's size limit is the same at
+   * every node, and concerns no other channel.
+   */
+  #delay(entry, { code, limit, retry_ms: retryMs = 0 }) {
+    entry.dueAt = this.#inkmesh._clock.now() + Math.max(retryMs, RETRY_MS);
+    entry.limit = limit;
+    this.trouble = code;
+    if (code === 'storage_full' && !this.#full.has(entry.channel)) this.#full.set(entry.channel, entry);
+    if (!limit) {
+      this.#pausedUntil = entry.dueAt;
+      if (code !== 'rate_limited') this.#leaving.setAtMost(this.#leaveAfterMs);
+    }
+    // This attempt has stored nothing, so a publish that is taken back needs no room to be removed.
+    if ((limit || code === 'rate_limited') && !--entry.sent && entry.cancelled) this.#drop(entry);
+    this.#inkmesh._changed();
+  }
+
+  // ---- versions -----------------------------------------------------------------------------------------------------
+
+  /** The node has stored a publish. After a failover, it can have a second number. */
+  #numbered(entry, origin, seq) {
+    const node = this.#node;
+    const known = entry.copies.find((copy) => copy.origin === origin && copy.seq === seq);
+    if (known?.node !== node) entry.copies.push({ origin, seq, node, isRemoved: known?.isRemoved });
+    if (!known) this.#removeCopies(entry);
+  }
+
+  /** Removes what nodes have stored of a publish that is not wanted: by its successor, or else after it. */
+  #removeCopies(entry) {
+    const { next } = entry;
+    for (const copy of isUnwanted(entry) ? entry.copies : []) {
+      if (copy.isRemoved) continue;
+      copy.isRemoved = true;
+      const removes = numberOf(copy);
+      if (new NumberRanges(next?.removes).has(copy) || this.#amend(next, removes)) continue;
+      this.add(entry.channel, { removes, after: next?.op });
+    }
+  }
+
+  /** Adds to what a publish removes. Returns false if it is too late: a repeated publish must be the same. */
+  #amend(entry, removes) {
+    if (!entry || entry.sent > (entry.lacksNumber ? 1 : 0)) return false;
+    entry.removes = joinRemoves(entry.removes, removes);
+    this.#store(entry);
+    return true;
+  }
+
+  /** Takes out a publish that no node has stored. Its successor takes over its work. Without one, its predecessor is wanted again. */
+  #skip(entry) {
+    const { previous, next } = entry;
+    if (next) next.previous = previous;
+    if (next) this.#amend(next, entry.removes);
+    if (previous) previous.next = next;
+    this.#remove(entry);
+    if (!previous || next) return;
+    for (const copy of previous.copies) copy.isRemoved = false;
+    this.#removeCopies(previous);
+  }
+
+  #drop(entry) {
+    this.#skip(entry);
+    this.#keeper.drop();
+    if (entry.next) entry.next.drops = this.#keeper.drops.begun;
+    entry.resolve({ channel: entry.channel, op: entry.op, removed: true });
+  }
+
+  #refuse(entry, error) {
+    this.#skip(entry);
+    entry.refuse(error);
+    this.#inkmesh.emit('refused', viewOf(entry), error);
+  }
+
+  // ---- entries ------------------------------------------------------------------------------------------------------
+
+  /** @param {Entry} entry @param {number} sent @returns {Waiting} */
+  #waitingOf(entry, sent) {
+    const addedAt = this.#inkmesh._clock.now();
+    const kept = { ...entry, bytes: JSON.stringify(entry).length, sent, addedAt, dueAt: 0, copies: [] };
+    kept.acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
+    kept.acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise
+    this.#nextOp = Math.max(this.#nextOp, entry.op + 1);
+    if (this.#unauthorized) kept.refuse(this.#unauthorized);
+    return kept;
+  }
+
+  /** From now on, it is as if the next page had loaded it: another tab may send it. */
+  #park(entry) {
+    this.#entries.delete(entry.op);
+    this.#parked.push(entry);
+    if (entry.isParked) return;
+    entry.isParked = true;
+    entry.lacksNumber ||= !entry.sent && Boolean(entry.previous);
+    entry.sent ||= 1;
+    this.#store(entry);
+  }
+
+  #store(entry) {
+    void this.#keeper.store(recordOf(entry));
+  }
+
+  #remove({ op, channel }) {
+    if (this.#full.get(channel)?.op === op) this.#full.delete(channel);
+    this.#entries.delete(op);
+    this.#keeper.end(op);
+    this.#inkmesh._changed();
+  }
+}
+
+/** @param {Waiting | undefined} previous @param {Waiting} next */
+function link(previous, next) {
+  if (!previous) return;
+  previous.next = next;
+  next.previous = previous;
+  next.chain = previous.chain ?? previous.op;
+}
+
+const isUnwanted = ({ cancelled, next }) => cancelled || (next && true);
+
+/** A replaced version that no node has. While the owner of its successor is a guess, it may be another person's last one. */
+const isSpare = ({ sent, isGuess, next }) => !sent && next && (isGuess || !next.isGuess);
+
+/** All that several `removes` name. Undefined if that is nothing. */
+function joinRemoves(...parts) {
+  const numbers = new NumberRanges();
+  for (const part of parts) numbers.add(part);
+  return Object.keys(numbers.all).length ? numbers.all : undefined;
+}
+
+const numberOf = ({ origin, seq }) => ({ [origin]: [[seq, seq]] });
+
+/** @param {Waiting} entry @returns {Entry} For applications. */
+function viewOf(entry) {
+  const { op, channel, data, removes, replace } = entry;
+  return { op, channel, data, removes, replace, cancelled: isUnwanted(entry) };
+}
+
+/** @param {Waiting} entry @returns {Entry} For the storage. */
+function recordOf(entry) {
+  const { cancelled, chain, previous, after, owner, isParked, client } = entry;
+  return {
+    ...viewOf(entry),
+    cancelled,
+    chain,
+    lacksNumber: previous && !previous.copies.length,
+    after,
+    owner,
+    isParked,
+    client,
+  };
+}

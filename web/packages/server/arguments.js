@@ -1,0 +1,154 @@
+// Checks what callers pass. A wrong type, or an option that a call would not honour, is a TypeError.
+// Errors and warnings name the argument but never show its value, which may be a secret in the wrong place.
+
+/**
+ * @typedef {(value: any, name: string) => any} Kind Returns what a value means, or undefined for the default. It may throw.
+ *
+ * @typedef {object} Rules What a call makes of the fields of its options. The lists also match in snake case.
+ * @property {string} call
+ * @property {Record<string, Kind>} [options]
+ * @property {Record<string, Kind>} [ambiguousOptions] Records have such fields too. So they count only if all fields are listed here.
+ * @property {string[]} [refused] The call would not do what these ask for.
+ * @property {string[]} [ambiguous] The same, but records have such fields too. So they are refused only if all fields are listed here.
+ */
+
+/** Seconds that are taken for milliseconds give a time in 1970, and so does a duration. */
+const YEAR_1971_MS = Date.UTC(1971, 0);
+export const YEAR_10000_MS = Date.UTC(10_000, 0);
+/** Node runs longer timers after 1 ms. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+/** JSON.stringify() turns these into `{}`. */
+const WITHOUT_JSON = ['Map', 'Set', 'Promise', 'ArrayBuffer', 'Blob', 'File'];
+const YES = /^\s*(1|true|t|yes|y|on)\s*$/i;
+const NO = /^\s*(0|false|f|no|n|off|none|null|undefined|)\s*$/i;
+
+/** @type {Set<string>} Bounded, because the texts contain only names from this library. */
+const warned = new Set();
+
+/** @param {string} text */
+export function warnOnce(text) {
+  if (warned.has(text)) return;
+  warned.add(text);
+  process.emitWarning(text, 'InkmeshWarning');
+}
+
+/** @param {string} name @param {string} expected @returns {never} */
+export function refuse(name, expected) {
+  throw new TypeError(`${name} must be ${expected}`);
+}
+
+/** @param {unknown} value */
+const classOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+/**
+ * Under Jest with jsdom, a Buffer is no instance of the global Uint8Array.
+ *
+ * @param {unknown} value
+ * @returns {value is Uint8Array}
+ */
+export const isBytes = (value) => classOf(value) === 'Uint8Array';
+
+/** @param {any} value */
+const losesContent = (value) => typeof value === 'object' && WITHOUT_JSON.includes(classOf(value)) && value.size !== 0;
+
+/** Environment variables, forms and some databases have only strings. @param {unknown} value */
+export const isOn = (value) => (typeof value === 'string' ? !NO.test(value) : Boolean(value));
+
+/** @type {Kind} The node checks it, or nothing needs to. */
+export const ANY = (value) => value;
+
+/** @type {Kind} */
+export const FLAG = (value, name) =>
+  typeof value === 'string' && isOn(value) && !YES.test(value) ? refuse(name, 'true or false') : isOn(value);
+
+/** @type {Kind} */
+export const FUNCTION = (value, name) =>
+  typeof value === 'function' ? value : value ? refuse(name, 'a function') : undefined;
+
+/** @type {Kind} */
+export function DURATION(value, name) {
+  if (value === '') return undefined;
+  return Number.isNaN(Number(value)) ? refuse(name, 'a number of milliseconds') : Math.max(Number(value), 0);
+}
+
+/** @type {Kind} */
+export const TIMER = (value, name) => (value === '' ? undefined : Math.min(DURATION(value, name), TIMER_MS_MAX));
+
+/** @type {Kind} As for `new Date()`, a string without a time zone is local time, and four digits are a year. */
+export function TIME(value, name) {
+  const time = new Date(typeof value === 'string' && /^(?!\d{4}$)\d+$/.test(value) ? Number(value) : value);
+  if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
+  return refuse(name, 'a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999');
+}
+
+/** @type {Kind} A number of strokes. False, as from `isChat && 50`, is none. */
+export function COUNT(value, name) {
+  if (value === false || value === '') return undefined;
+  const count = ['number', 'string', 'bigint'].includes(typeof value) ? Number(String(value).trim() || NaN) : NaN;
+  return count >= 0 && count < 2 ** 53 ? Math.floor(count) : refuse(name, 'a number of strokes');
+}
+
+/** @type {Kind} A prefix or a filter. False, as from `isAdmin && name`, is none. */
+export function NAME(value, name) {
+  if (value === false) return undefined;
+  return typeof value === 'string' || Number.isFinite(value) ? String(value) : refuse(name, 'one string');
+}
+
+/** @type {Kind} A cursor, removals or rights. */
+export function TABLE(value, name) {
+  return losesContent(value)
+    ? refuse(name, `a plain object, because JSON has no ${classOf(value)}`)
+    : value || undefined;
+}
+
+/** @param {string} name */
+export const camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
+
+/** For these fields, 0 and 'false' ask for nothing either. For others they are values, as in `before: 0`. */
+const OFF_AT_ZERO = ['dryRun', 'soft', 'ifEmpty', 'ifNotExists', 'ephemeral', 'removed', 'since', 'after', 'ttl'];
+
+/** @param {string} name @param {any} value */
+const asks = (name, value) =>
+  OFF_AT_ZERO.includes(name) ? isOn(value) : ![undefined, null, false, ''].includes(value);
+
+/**
+ * Programs pass their own records as options, and `map()` passes an index. So what the rules do not list is ignored.
+ *
+ * @param {Rules} rules
+ * @param {any} given
+ * @returns {Record<string, any>} Without the options that are null or undefined.
+ */
+export function optionsOf(rules, given) {
+  const { call, options = {}, ambiguousOptions = {}, refused = [], ambiguous = [] } = rules;
+  if (given === true || (typeof given === 'string' && given)) refuse(`the options of ${call}`, 'an object');
+  if (!given || !['object', 'function'].includes(typeof given)) return {};
+
+  const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
+  const listed = [Object.keys(ambiguousOptions), refused, ambiguous].flat();
+  const isRecord = others.some((name) => !listed.includes(camelCase(name)));
+  for (const name of others) {
+    const isIn = (/** @type {string[]} */ list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
+    if (isIn(refused) || (!isRecord && isIn(ambiguous)))
+      throw new TypeError(`${call} does not support ${name}, and would do something else without it`);
+  }
+  const read = {};
+  const meant = Object.entries(ambiguousOptions).filter(([name]) => !isRecord && others.includes(name));
+  for (const [name, kind] of [...Object.entries(options), ...meant]) {
+    const value = given[name] === undefined || given[name] === null ? undefined : kind(given[name], name);
+    if (value !== undefined) read[name] = value;
+  }
+  return read;
+}
+
+/**
+ * JSON.stringify(), with a warning if content is lost.
+ *
+ * @param {object} fields
+ * @returns {string}
+ */
+export const jsonOf = (fields) =>
+  JSON.stringify(fields, (_, value) => {
+    if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`JSON has no ${value}, so it is sent as null`);
+    else if (losesContent(value)) warnOnce(`JSON has no ${classOf(value)}, so its content is not sent`);
+    return value;
+  });
