@@ -18,6 +18,6 @@ function(e2e_test name)
   inkmesh_js_test(e2e.${name} ${name}.test.mjs ${ARGN} LABELS e2e e2e_${subject} FIXTURES e2e_packages)
 endfunction()
 
-foreach(subject access back_ends board browsers clients cluster commands editors operations overload pad storage yjs)
+foreach(subject access back_ends board browsers canvases clients cluster commands editors operations overload pad storage yjs)
   add_subdirectory(${subject})
 endforeach()

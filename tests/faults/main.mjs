@@ -199,8 +199,8 @@ function reportSamples(all) {
   }
 }
 
-function mayNeedRelease({ kubernetes, steps, mistakes, steady, stay, procedures }) {
-  if (kubernetes) return steps?.includes('upgrade') || mistakes?.includes('released');
+function mayNeedRelease({ kubernetes, steps, steady, stay, procedures }) {
+  if (kubernetes) return steps?.includes('upgrade');
   return !steady && !stay && (procedures?.includes('upgrade') ?? true);
 }
 

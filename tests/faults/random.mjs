@@ -20,6 +20,18 @@ export class Random {
   spread(low, high) {
     return low * (high / low) ** this.next();
   }
+  chance(probability) {
+    return this.next() < probability;
+  }
+  /** A whole number. Each order of magnitude is equally likely. */
+  size(low, high) {
+    return Math.round(this.spread(low, high));
+  }
+  /** @param {[number, any][]} choices weights and values */
+  weighted(choices) {
+    let left = this.next() * choices.reduce((sum, [weight]) => sum + weight, 0);
+    return choices.find(([weight]) => (left -= weight) < 0)[1];
+  }
   pick(list) {
     return list[Math.floor(this.next() * list.length)];
   }

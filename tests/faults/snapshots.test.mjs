@@ -5,16 +5,13 @@ import { mkdir, open, readdir, readlink, rename, rm, symlink, writeFile } from '
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { inkmeshReleased, keptRelease, withoutReleased } from '../compat/released.mjs';
+import { inkmeshReleased } from '../compat/released.mjs';
 import { inkmesh } from '../e2e/support/cluster.mjs';
 import { Child, until } from '../e2e/support/process.mjs';
 import { draw, drawn, nodeIn, refusalOf, started, succeeds } from '../e2e/support/second_node.mjs';
 import { dataFileHas, textOfStoredSize } from '../e2e/support/store_files.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks } from './lab.mjs';
-
-/** The last release that keeps its lock table beside the store, where a snapshot copies it. */
-const withOldLocks = keptRelease('0.4.0').program;
 
 const obstacle = process.getuid() === 0 ? await obstacleToDisks() ?? obstacleTo('btrfs') : 'it must run as root: it mounts disks';
 if (!obstacle) await enterOwnMountNamespace();
@@ -88,8 +85,8 @@ describe('a folder on btrfs', { skip: obstacle }, () => {
     assert.deepEqual(await drawn(await started(node)), ['a', 'b']);
   }
 
-  for (const [release, program, skip] of [['this release', inkmesh, false], ['the last release', inkmeshReleased, false], ['0.4.0', withOldLocks, withoutReleased]]) {
-    it(`of a running node of ${release} is not reached from its copies`, { skip }, async (test) => {
+  for (const [release, program] of [['this release', inkmesh], ['the last release', inkmeshReleased]]) {
+    it(`of a running node of ${release} is not reached from its copies`, async (test) => {
       const { volume, node } = await liveNode(test, program);
       await staysWhole(node, async () => {
         for (const [name, copy] of Object.entries(COPIES)) {
@@ -103,19 +100,8 @@ describe('a folder on btrfs', { skip: obstacle }, () => {
     });
   }
 
-  it('is not reached by 0.4.0 on a snapshot', { skip: withoutReleased }, async (test) => {
-    const { volume, node } = await liveNode(test);
-    await staysWhole(node, async () => {
-      const second = await nodeIn(test, await snapshotOf(volume), withOldLocks);
-      second.start();
-      await until('it ends or serves', async () => !second.running || (await second.get('/readyz')).status === 200);
-      if (second.running) await draw(second, 'test');
-      await second.stop();
-    });
-  });
-
-  it('is opened by the releases in turn after a kill, and nothing stays in memory', { skip: withoutReleased }, async (test) => {
-    const { node } = await liveNode(test, withOldLocks);
+  it('is opened by the releases in turn after a kill, and nothing stays in memory', async (test) => {
+    const { node } = await liveNode(test, inkmeshReleased);
     const tables = [];
     const strokes = ['a'];
     for (const program of [inkmesh, inkmesh, inkmeshReleased, inkmesh]) {
@@ -174,18 +160,8 @@ describe('a folder on btrfs', { skip: obstacle }, () => {
     assert.deepEqual(await drawn(await started(await nodeIn(test, await finish()))), strokes);
   });
 
-  it('waits with its upgrade from 0.4.0 until mdb_copy has ended', { skip: withoutReleased }, async (test) => {
-    const { node } = await liveNode(test, withOldLocks);
-    const finish = await stalledCopy(test, node);
-    await node.stop();
-    node.program = inkmesh;
-    assert.match(await refusalOf(node), /such as mdb_copy, is reading data\.mdb/);
-    await finish();
-    await started(node);
-  });
-
-  it('keeps a file from a second node while 0.4.0 writes to it', { skip: withoutReleased }, async (test) => {
-    const { volume, node } = await liveNode(test, withOldLocks);
+  it('keeps a file from a second node while the first one writes to it', async (test) => {
+    const { volume, node } = await liveNode(test);
     const second = await nodeIn(test, await snapshotOf(volume));
     const [live, copied] = [node, second].map(({ dataFolder }) => path.join(dataFolder, 'data.mdb'));
     await staysWhole(node, async () => {

@@ -1,18 +1,22 @@
 // The recipe of docs/apps/cookies.md: its nginx lines in a real nginx, its handler in an app, and the clients from npm.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { EventSource } from 'eventsource';
 import WebSocket from 'ws';
-import { InkmeshClient } from '../../../web/client/inkmesh.js';
+import { InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { startCluster, startNginx } from '../support/balancer.mjs';
+import { BoardWindow, shape } from '../support/board.mjs';
+import { launch, watch } from '../support/browser.mjs';
 import { projectRoot } from '../support/cluster.mjs';
 import { entriesOf } from '../support/events.mjs';
-import { endAllOpen, sleep, until, whileOpen } from '../support/process.mjs';
+import { saved } from '../support/pages.mjs';
+import { endAllOpen, freePort, sleep, until, whileOpen } from '../support/process.mjs';
+import { Relay } from '../support/relay.mjs';
 import { requireTokens } from '../support/tokens.mjs';
 import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { ALL_CLIENTS, HOCUSPOCUS, itWith, openPage } from '../support/yjs_pages.mjs';
@@ -52,14 +56,20 @@ async function importText(name, text) {
   return import(pathToFileURL(path.join(cluster.folder, name)).href);
 }
 
+const outageFile = () => path.join(cluster.folder, 'outage');
+/** While that file exists, no node answers a client. The files of pages still load, as they would from a service worker. */
+const outage = () => `if (-f ${outageFile()}) { rewrite ^/draw/(ws|yjs|welcome|status|readyz)$ /outage last; }
+  location = /outage { return 503; }`;
+
 before(async () => {
   cluster = await startCluster({ perAddress: 100, prepare: requireTokens });
   ({ sessions } = await importText('sessions.mjs', SESSIONS));
   recipe = await importText('recipe.mjs', replaced(blocksOf('js'), [
-    ['inkmesh-client/server', pathToFileURL(path.join(projectRoot, 'web/server/index.js')).href],
+    ['inkmesh-client/server', pathToFileURL(path.join(projectRoot, 'web/packages/server/index.js')).href],
     ['http://127.0.0.1:8081', cluster.nodes[0].http],
     ['token.secret', cluster.issuer.file],
     ['{ userOf }', '{ lifetimeOf, userOf }'],
+    ["'write' }", "'write', ['yjs:team' + user.team + ':*']: 'write', 'drawing_*': 'write' }"], // history of texts, boards
     ['ttlS: 300', '...lifetimeOf(user)'],
   ]));
   app = http.createServer(recipe.inkmeshToken);
@@ -67,6 +77,7 @@ before(async () => {
   const lines = replaced(blocksOf('nginx'), [['127.0.0.1:3000', `127.0.0.1:${app.address().port}`]]);
   // The server of an app that caches all it may, and has none of the shipped file's settings for proxying. /readyz is for startNginx().
   const server = `large_client_header_buffers 4 512k; proxy_cache all; proxy_cache_valid any 1h; ${lines}
+    ${outage()}
     location = /readyz { proxy_cache off; proxy_pass http://nodes; } } }`;
   nginx = await startNginx(cluster, 'nginx.conf', (text) => replaced(text, [
     ['user www-data;', process.getuid() === 0 ? 'user root;' : ''],
@@ -230,6 +241,157 @@ describe('open connections', { concurrency: true }, () => {
 
   itWith(HOCUSPOCUS, 'a placeholder for a token is refused', (client) =>
     openPage(client, { http: draw }, 'team7:plan', { ws: { headers: logIn().headers }, token: 'cookie' }).refused(/no JSON Web Token/));
+});
+
+describe('pages in a browser that users share', () => {
+  /** So long that the history records the text before its deletion, also offline. */
+  const DRAFT = 'x'.repeat(30);
+  let network;
+  let browser;
+  before(async () => {
+    const port = await freePort();
+    network = await Relay.listen(port, Number(nginx.address.split(':')[1]));
+    browser = await launch(`--host-resolver-rules=MAP ${new URL(APP).host} 127.0.0.1:${port}`, '--no-proxy-server');
+  });
+  after(async () => {
+    await browser?.close();
+    await network?.close();
+  });
+
+  async function cut() {
+    await writeFile(outageFile(), '');
+    network.reset();
+  }
+  const heal = () => rm(outageFile(), { force: true });
+  const useSession = (context, { id }) => context.addCookies([{ name: 'session', value: id, url: APP }]);
+
+  /** Ann and Bob have a new text, and one browser profile, in which Ann is logged in. */
+  async function share(t) {
+    t.after(heal);
+    const [ann, bob] = [logIn(), logIn({ name: 'Bob' })];
+    const room = `team7:${ann.id}`;
+    const context = await browser.newContext({ ignoreHTTPSErrors: true });
+    t.after(() => context.close());
+    const tab = await context.newPage();
+    const { errors } = watch(tab);
+    const editor = tab.getByLabel('Text', { exact: true });
+    const logInAs = (user) => useSession(context, user);
+    await logInAs(ann);
+    return {
+      ann, bob, tab, errors, logInAs,
+      open: () => tab.goto(`${APP}/draw/text?room=${room}&stay`),
+      shows: (text) => editor.filter({ hasText: text }).waitFor(),
+      /** Waits until the page has a user, and is saved. */
+      async savedAsUser() {
+        await tab.waitForFunction(() => globalThis.inkmesh?.proxyUser && globalThis.inkmesh.client.state.phase === 'connected');
+        await saved(tab);
+      },
+      async write(word) {
+        await editor.press('Control+End');
+        await tab.keyboard.insertText(word);
+        await tab.waitForFunction(() => dispatchEvent(new Event('beforeunload', { cancelable: true })));
+      },
+      stored: async () => (await ask(bob.headers, `/documents/${room}`)).text(),
+      /** The users who have stored a version with the draft. */
+      async drafters() {
+        const { strokes } = await (await ask(bob.headers, `/channels/yjs:${room.replace(':', ':3a')}/strokes`)).json();
+        return strokes.filter(({ data }) => data.version?.edits?.added >= DRAFT.length).map(({ user }) => user.id ?? user);
+      },
+    };
+  }
+
+  for (const when of ['closed', 'open', 'opened offline'])
+    it(`a text's unsaved edits wait for their author if the user changes while the page is ${when}`, async (t) => {
+      const { ann, bob, tab, errors, logInAs, open, shows, savedAsUser, write, stored, drafters } = await share(t);
+      await open();
+      await savedAsUser();
+      await write('Agenda');
+      await saved(tab);
+      await cut();
+      await write(DRAFT);
+      await tab.evaluate(({ length }) => {
+        const { commands, state: { selection: { to } } } = globalThis.inkmesh.editor;
+        commands.deleteRange({ from: to - length, to });
+      }, { length: DRAFT.length });
+      await write(' SECRET');
+      if (when !== 'open') await tab.goto('about:blank');
+      if (when === 'opened offline') {
+        await open();
+        await shows('Agenda SECRET');
+        await write(' SECRET');
+      }
+      await logInAs(bob);
+      await heal();
+      if (when === 'closed') await open();
+      await savedAsUser();
+      assert.equal(await tab.evaluate(() => globalThis.inkmesh.editor.getText()), 'Agenda');
+      await write(' Minutes');
+      await until("Bob's edit is stored", async () => (await stored()).includes('Minutes'));
+      assert.doesNotMatch(await stored(), /SECRET/);
+      assert.deepEqual(await drafters(), []);
+      assert.equal(await tab.getByRole('dialog').count(), 0);
+
+      await logInAs(ann);
+      network.reset();
+      await until("Ann's edit is stored", async () => (await stored()).includes('SECRET'));
+      await shows(/(?=.*SECRET).*Minutes/);
+      await until("Ann's version is stored", async () => (await drafters()).includes(ann.id));
+      assert.deepEqual(errors, []);
+    });
+
+  it('the first user takes over the copy of a text from before any user was known', async (t) => {
+    const { tab, open, shows, savedAsUser, write, stored } = await share(t);
+    await cut();
+    await open();
+    await write('Early');
+    await heal();
+    await savedAsUser();
+    await shows('Early');
+    assert.match(await stored(), /Early/);
+    const names = await tab.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name));
+    assert.match(names.filter((name) => name.startsWith('inkmesh-text')).join(), /^[^,]* suffix \w+$/);
+  });
+
+  it('without storage, a text reloads only once', async (t) => {
+    const { tab, open, savedAsUser } = await share(t);
+    await tab.addInitScript(() => {
+      for (const name of ['localStorage', 'indexedDB'])
+        Object.defineProperty(globalThis, name, { get() { throw new DOMException('blocked', 'SecurityError'); } });
+    });
+    let loads = 0;
+    tab.on('request', (request) => (loads += request.isNavigationRequest()));
+    await open();
+    await savedAsUser();
+    assert.equal(loads, 2);
+  });
+
+  it("a board's unsent image waits for its user", async (t) => {
+    const [ann, bob] = [logIn(), logIn({ name: 'Bob' })];
+    const window = await BoardWindow.lean(browser, { ignoreHTTPSErrors: true });
+    t.after(() => window.context.close());
+    const openAs = async (user) => {
+      await window.page.goto('about:blank');
+      await useSession(window.context, user);
+      await window.show(`${APP}/draw`, ann.id, { query: '&stay' });
+    };
+    const isKept = async () => (await window.kept('inkmesh-images')).length === 1;
+    await openAs(ann);
+    await window.context.route('**/files', (route) => route.abort());
+    const dataURL = `data:image/svg+xml;base64,${btoa('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>')}`;
+    await window.page.evaluate((file) => globalThis.inkmesh.excalidraw.addFiles([file]), { id: 'photo', dataURL, mimeType: 'image/svg+xml' });
+    await window.add(shape('image', { type: 'image', fileId: 'photo', scale: [1, 1], status: 'pending' }));
+    await until('it is kept', isKept);
+    await window.page.goto('about:blank');
+    await window.context.unroute('**/files');
+
+    await openAs(bob);
+    await window.add(shape('box'));
+    await saved(window.page);
+    assert.deepEqual(await window.page.evaluate(() => Object.keys(globalThis.inkmesh.excalidraw.getFiles())), []);
+    assert.ok(await isKept());
+    await openAs(ann);
+    await until('it is stored', async () => !(await isKept()));
+  });
 });
 
 it('each route needs the cookie and a page of the app, whatever Authorization the client sends', async () => {

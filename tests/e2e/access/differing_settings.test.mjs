@@ -113,7 +113,7 @@ it('an address that leads only to the odd node names it, and shows no fingerprin
   const { code, stdout } = await run(inkmesh, ['status', odd.http, '--check', '--token', issuer.token({ '*': 'admin' })]);
   assert.equal(code, 5);
   assert.match(stdout, /the token keys or auth settings of ws3 differ/);
-  assert.deepEqual(Object.keys(await odd.status()), ['node', 'epoch', 'nodes']);
+  assert.deepEqual(Object.keys(await odd.status()), ['node', 'epoch', 'cluster_id', 'nodes']);
 });
 
 it('a node that lacks the new key of another node is named in a note', async () => {

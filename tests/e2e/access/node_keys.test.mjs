@@ -1,15 +1,50 @@
-// Nodes that prove who they are: encrypted links, strangers, a replaced key, and the change from a cluster without keys.
+// Nodes that prove who they are: encrypted links, strangers, a replaced key, the change from a cluster without keys, and a node that
+// was started by mistake with keys or without them.
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import path from 'node:path';
-import { afterEach, it } from 'node:test';
+import { afterEach, describe, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, keygen } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { meetStrangers, metric, replaceKey } from './scenarios.mjs';
 
+/**
+ * Long enough for the gossip socket of the node without keys to call the other one, and to give up. ZeroMQ does that silently, so
+ * there is no event to wait for. On a slow machine the test may prove less, but it does not fail.
+ */
+const MISTAKE_MS = 4_000;
+
 let cluster;
 afterEach(() => cluster?.stop());
+
+describe('gossip', { concurrency: true }, () => {
+  for (const [right, wrong] of [['plain', 'keys'], ['keys', 'plain']]) {
+    it(`of a node that had the file '${wrong}' once in place of '${right}' is heard again`, async (test) => {
+      const cluster = await Cluster.create({ nodes: 2, withoutKeys: 'one of its two files has none' });
+      test.after(() => cluster.stop());
+      const plain = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'plain.yaml'));
+      await cluster.addKeys();
+      const files = { plain, keys: cluster.configFile };
+      const [mistaken, other] = cluster.nodes;
+      other.configFile = files[right];
+      mistaken.configFile = files[wrong];
+      for (const node of cluster.nodes) node.start();
+      for (const node of cluster.nodes) await until(`${node.id} runs`, () => httpGet(`${node.http}/healthz`));
+      await sleep(MISTAKE_MS);
+      await mistaken.stop();
+
+      mistaken.configFile = files[right];
+      mistaken.start();
+      await cluster.ready();
+      const heardBytes = () => metric(other, 'gossip_received_bytes_total');
+      for (let round = 1; round <= 4; ++round) {
+        const before = await heardBytes();
+        await until(`the other node hears it, round ${round}`, async () => await heardBytes() > before, undefined, 200);
+      }
+    });
+  }
+});
 
 it('nodes with keys form a cluster, and strangers stay outside', async () => {
   cluster = await Cluster.start();

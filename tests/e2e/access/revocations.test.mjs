@@ -59,7 +59,7 @@ it("one call ends a user's connections and documents at all nodes, and nobody el
   assert.equal(answer.sub, 'eve');
   assert.ok(answer.copies >= 2);
   assert.equal(await takes(ws1, token), false, 'in force here before the answer');
-  for (const wire of wires) assert.deepEqual(await wire.closed, { code: 4401, reason: 'the token was revoked' });
+  for (const wire of wires) assert.deepEqual(await wire.closed, { code: 4401, reason: 'the token was revoked [token_revoked]' });
   await Promise.all(pages.map((page) => page.refused(/revoked/)));
   leave(...pages);
   await other.drained();

@@ -58,7 +58,7 @@ it('a reset closes the connections of one link at all nodes, and of no other', a
   await Promise.all(writers.map((page) => page.saved()));
 
   const fresh = await makeLink(ws2, token, { channel, right: 'write', reset: true });
-  for (const wire of pupils) assert.deepEqual(await wire.closed, { code: 4401, reason: 'the token was revoked' });
+  for (const wire of pupils) assert.deepEqual(await wire.closed, { code: 4401, reason: 'the token was revoked [token_revoked]' });
   for (const wire of others) await wire.drained();
   for (const node of cluster.nodes) {
     const later = await makeLink(node, token, { channel, right: 'write' });

@@ -1,8 +1,10 @@
-// Clients with TLS: pages, WebSockets, slow readers, half-open handshakes, renewed certificates, and the PROXY protocol.
+// Clients with TLS: pages, WebSockets, slow lines, tokens that are signed with RSA, half-open handshakes, a renewed certificate, and
+// the PROXY protocol.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { copyFile, readFile } from 'node:fs/promises';
+import { createHash, createSign, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
 import tls from 'node:tls';
@@ -12,7 +14,7 @@ import { frame, opcode } from '../support/attack.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { PATIENCE_MS, freePorts, run, sleep, until } from '../support/process.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
-import { reload, secureRequest } from './scenarios.mjs';
+import { reload, secureRequest, uploadSlowly } from './scenarios.mjs';
 
 const HANDSHAKES = 64;
 const KEY_UPDATES_MAX = 100; // kKeyUpdatesMax in src/server/transport.cpp
@@ -21,6 +23,7 @@ let cluster;
 let node;
 let files;
 let ca;
+const signers = [];
 
 before(async () => {
   // No connection ends because it is idle.
@@ -28,6 +31,15 @@ before(async () => {
   files = await makeCertificate(cluster.folder);
   ca = await readFile(files.certificate);
   cluster.settings.trusted_proxies = '[127.0.0.9]';
+  const keys = [];
+  for (const id of ['k1', 'k2', 'unlisted']) {
+    const pair = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    signers.push(pair.privateKey);
+    const file = path.join(cluster.folder, `${id}.pem`);
+    await writeFile(file, pair.publicKey.export({ type: 'spki', format: 'pem' }));
+    if (id !== 'unlisted') keys.push(`{id: ${id}, algorithm: RS256, public_key_file: "${file}"}`);
+  }
+  cluster.settings.auth = { keys: `[${keys}]`, anonymous: '{"*": write}' };
   const ports = await freePorts(2);
   cluster.nodes.forEach((each, i) => {
     each.settings.admin = `127.0.0.1:${ports[i]}`;
@@ -44,7 +56,16 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-const get = (target) => secureRequest({ port: node.port, path: target, ca });
+const request = (options, body) => secureRequest({ port: node.port, ca, ...options }, body);
+const get = (target) => request({ path: target });
+
+/** A token without `kid`. */
+function token(signer) {
+  const encoded = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
+  const exp = Math.floor(Date.now() / 1000) + 600;
+  const text = `${encoded({ alg: 'RS256' })}.${encoded({ aud: 'inkmesh', exp, channels: { '*': 'write' } })}`;
+  return `${text}.${createSign('sha256').update(text).sign(signer).toString('base64url')}`;
+}
 
 async function open(options = {}) {
   const socket = new WebSocket(`wss://127.0.0.1:${node.port}/ws`, ['inkmesh.v1'], { ca, ...options });
@@ -108,6 +129,36 @@ it('a slow reader gets a long history without a gap', async () => {
   assert.deepEqual(seen, Array.from({ length: strokes }, (_, i) => i + 1));
   author.socket.close();
   reader.socket.terminate();
+});
+
+it('a slow reader that wants small fragments gets every byte', async () => {
+  const file = randomBytes(6_000_000);
+  const name = createHash('sha256').update(file).digest('hex');
+  assert.ok((await request({ method: 'PUT', path: `/channels/images/files/${name}` }, file)).status < 300);
+  const client = spawn('openssl', ['s_client', '-quiet', '-maxfraglen', '512', '-connect', `127.0.0.1:${node.port}`],
+    { stdio: ['pipe', 'pipe', 'ignore'] });
+  client.stdin.write(`GET /channels/images/files/${name} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
+  const parts = [];
+  for await (const part of client.stdout) {
+    parts.push(part);
+    if (parts.length < 100) await sleep(10);
+  }
+  const answer = Buffer.concat(parts);
+  const body = answer.subarray(answer.indexOf('\r\n\r\n') + 4);
+  assert.equal(body.length, file.length);
+  assert.ok(body.equals(file));
+});
+
+it('an upload over a slow line arrives whole', async () => {
+  const { file, name } = await uploadSlowly(node, 50_000);
+  assert.ok((await request({ path: `/channels/slow/files/${name}` })).body.equals(file));
+});
+
+it('a token without the id of its key is tried with each listed one', async () => {
+  for (const [signer, status] of [[2, 401], [0, 200], [1, 200]]) {
+    const answer = await request({ path: '/channels/a/strokes', headers: { authorization: `Bearer ${token(signers[signer])}` } });
+    assert.equal(answer.status, status, answer.body.toString());
+  }
 });
 
 it('half-open handshakes and garbage are closed, and keep nobody out', async () => {

@@ -84,21 +84,22 @@ it('a token gives rights on channels, and strokes name its user', async () => {
 
 it('clients without a valid token are closed with 4401 and the reason', async () => {
   const forged = `${issuer.token({ '*': 'admin' }).slice(0, -4)}AAAA`;
-  for (const [token, reason] of [
-    [issuer.token({ a: 'read' }, { ttl: -61 }), 'the token has expired'],
+  for (const [token, reason, problem = 'token_invalid'] of [
+    [issuer.token({ a: 'read' }, { ttl: -61 }), 'the token has expired', 'token_expired'],
     [issuer.token({ a: 'read' }, { aud: 'other' }), 'the token\'s audience (aud) is not "inkmesh"'],
     [forged, 'the token\'s signature does not fit the node\'s key'],
     ['hello', 'this is no JSON Web Token'],
   ]) {
     const wire = await connect(token);
     const error = await wire.next('error');
-    assert.deepEqual([error.code, error.message], ['unauthorized', reason]);
-    assert.deepEqual(await wire.closed, { code: 4401, reason });
+    assert.deepEqual([error.code, error.message, error.problem], ['unauthorized', reason, problem]);
+    assert.deepEqual(await wire.closed, { code: 4401, reason: `${reason} [${problem}]` });
   }
   const anonymous = await connect();
   assert.equal((await anonymous.next('welcome')).token_expires_in_s, undefined);
   assert.equal((await anonymous.ask({ type: 'subscribe', id: 1, channel: 'demo_1' })).type, 'subscribed');
-  assert.equal((await anonymous.ask({ type: 'subscribe', id: 2, channel: 'drawing_1' })).code, 'forbidden');
+  const denied = await anonymous.ask({ type: 'subscribe', id: 2, channel: 'drawing_1' });
+  assert.deepEqual([denied.code, denied.problem], ['forbidden', 'right_needs_token']);
   await anonymous.close();
 });
 
@@ -133,7 +134,7 @@ it('HTTP takes the same tokens', async () => {
 });
 
 it('only administrators see the status and the metrics', async () => {
-  assert.deepEqual(Object.keys((await request('/status')).json).sort(), ['epoch', 'node', 'nodes']);
+  assert.deepEqual(Object.keys((await request('/status')).json).sort(), ['cluster_id', 'epoch', 'node', 'nodes']);
   assert.equal((await request('/metrics')).status, 401);
   assert.equal((await request('/metrics', { token: issuer.token({ '*': 'write' }) })).status, 403);
   const token = issuer.token({ '*': 'admin' });
@@ -172,7 +173,7 @@ it('SIGHUP revokes tokens, and a broken file changes nothing', async () => {
   cluster.settings.storage.commit_interval_ms = 7;
   await cluster.writeConfig();
   process.kill(node.pid, 'SIGHUP');
-  assert.deepEqual(await revoked.closed, { code: 4401, reason: 'the token was revoked' });
+  assert.deepEqual(await revoked.closed, { code: 4401, reason: 'the token was revoked [token_revoked]' });
   await until('the log names the changes', async () => {
     const log = await node.log();
     assert.match(log, /were read again.*changed_settings="?auth\.revoked/);

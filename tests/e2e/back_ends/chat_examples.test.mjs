@@ -1,6 +1,6 @@
-// The two chats of docs/examples, in Chromium while nodes are killed.
+// The manual's chats in Chromium, on a slow line and while nodes are killed.
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -8,7 +8,7 @@ import { startCluster, startHaproxy } from '../support/balancer.mjs';
 import { launch, watch } from '../support/browser.mjs';
 import { Cluster, httpGet, projectRoot } from '../support/cluster.mjs';
 import { pageOf, publish, request } from '../support/plain.mjs';
-import { Child, freePort, until } from '../support/process.mjs';
+import { Child, freePort, sleep, until } from '../support/process.mjs';
 import { removesOf } from '../support/removes.mjs';
 import { requireTokens } from '../support/tokens.mjs';
 import { deleteChannel, eventually } from '../support/waits.mjs';
@@ -44,20 +44,40 @@ class Windows {
 
   /** Types a message, without waiting for it. */
   async type(person, text) {
-    const input = this.pages[person].locator('input');
-    await until('the form is empty', async () => await input.inputValue() === '' && await this.pages[person].locator('.htmx-added').count() === 0);
+    const input = this.pages[person].locator('form input');
     await input.fill(text);
     await input.press('Enter');
     this.expected.push(text);
   }
 
   async show(expected = this.expected, pages = this.pages) {
-    for (const page of pages) await eventually('the messages', async () => assert.deepEqual(await page.locator('li').allTextContents(), expected));
+    for (const page of pages) await eventually('the messages', async () => assert.deepEqual(await page.locator('#messages li').allTextContents(), expected));
   }
 
   async say(person, text) {
     await this.type(person, text);
     await this.show();
+  }
+
+  /** The first person types key by key, without a pause between the messages. */
+  async typeOn(...texts) {
+    await this.pages[0].locator('form input').pressSequentially(texts.join('\n') + '\n', { delay: 20 });
+    this.expected.push(...texts);
+  }
+
+  /** Waits until the first person sees these messages as unsent. */
+  showUnsent(...texts) {
+    const read = (items) => items.map((item) => item.textContent + (item.querySelector('input')?.value ?? ''));
+    return eventually('the unsent messages', async () =>
+      assert.deepEqual(await this.pages[0].locator('#unsent > *').evaluateAll(read), texts.map((text) => `Not sent yet: ${text}`)));
+  }
+
+  asksBeforeClosing() {
+    return this.pages[0].evaluate(() => {
+      const event = new Event('beforeunload', { cancelable: true });
+      globalThis.onbeforeunload(event);
+      return event.defaultPrevented;
+    });
   }
 
   async checkHarmless() {
@@ -77,6 +97,99 @@ async function chatWhileNodesDie(cluster, windows) {
     await cluster.ready();
   }
 }
+
+/** Types while nothing can be sent: between `stop()` and `start()`. */
+async function typeDuringOutage(windows, stop, start) {
+  await stop();
+  await windows.typeOn('unsent', 'unsent', 'also unsent');
+  await windows.pages[0].keyboard.type('half a');
+  await windows.showUnsent('unsent', 'unsent', 'also unsent');
+  assert.ok(await windows.asksBeforeClosing());
+  await start();
+  await windows.showUnsent();
+  assert.equal(await windows.pages[0].inputValue('form input'), 'half a');
+  assert.ok(!await windows.asksBeforeClosing());
+}
+
+/** Each POST takes 400 ms, and every third answer is lost. Then all nodes are down. The channel must store each message once, in order. */
+async function typeOnBadLine(cluster, windows, channel, textOf = (data) => data) {
+  let posts = 0;
+  await windows.pages[0].route(({ pathname }) => /\/(strokes)?$/.test(pathname), async (route) => {
+    if (route.request().method() !== 'POST') return route.continue();
+    const response = await route.fetch().catch(() => undefined);
+    await sleep(400);
+    return response && ++posts % 3 !== 1 ? route.fulfill({ response }) : route.abort();
+  });
+  await windows.typeOn('one', 'the second message', 'three', 'three', 'and a fifth');
+  await windows.showUnsent();
+  await windows.show();
+  await typeDuringOutage(windows, () => Promise.all(cluster.nodes.map((node) => node.kill())), () => {
+    for (const node of cluster.nodes) node.start();
+    return cluster.ready();
+  });
+  await windows.show();
+  const { strokes } = await cluster.nodes[0].history(channel);
+  assert.deepEqual(strokes.sort((a, b) => a.ts - b.ts).map(({ data }) => textOf(data)), windows.expected);
+}
+
+const snippet = async () => /^```html\n(.*?)^```/ms.exec(await readFile(path.join(projectRoot, 'docs/apps/events.md'), 'utf8'))[1];
+
+for (const [name, read] of [['chat.html', () => readFile(example('chat.html'), 'utf8')], ['the chat of events.md', snippet]]) {
+  it(`${name} keeps what is typed on a slow line and without a node`, async (test) => {
+    const cluster = await Cluster.start({ nodes: 1, prepare: async (created) => {
+      await requireTokens(created);
+      created.settings.auth.anonymous = '{chat: write}';
+    } });
+    test.after(() => cluster.stop());
+    const file = path.join(cluster.folder, 'chat.html');
+    await writeFile(file, (await read()).replace(/http:\/\/127\.0\.0\.1:808[123]/g, cluster.nodes[0].http));
+    await typeOnBadLine(cluster, await Windows.open(test, pathToFileURL(file).href), 'chat');
+  });
+}
+
+it('the chat with htmx keeps what is typed on a slow line and without a node', async (test) => {
+  const port = await freePort();
+  const origin = `http://127.0.0.1:${port}`;
+  const cluster = await Cluster.start({ nodes: 1, prepare: async (created) => {
+    await requireTokens(created);
+    created.settings.auth.anonymous = '{html_chat: read}';
+    created.settings.origins = `["${origin}"]`;
+  } });
+  test.after(() => cluster.stop());
+  const env = { INKMESH_TOKEN: cluster.issuer.token({ html_chat: 'write' }), no_proxy: '127.0.0.1' };
+  const backEnd = new Child(PYTHON, [example('htmx_chat.py'), cluster.nodes[0].http, String(port)], { cwd: path.join(projectRoot, 'tests/e2e'), env });
+  test.after(() => backEnd.stop());
+  await until('the back end serves the page', () => httpGet(origin));
+  const body = new URLSearchParams({ text: 'a', key: '"><img src=x>' });
+  assert.equal((await fetch(origin, { method: 'POST', body })).status, 400, 'a key cannot become markup');
+  await typeOnBadLine(cluster, await Windows.open(test, origin), 'html_chat', (data) => data.replace(/<.*?>/g, ''));
+});
+
+it("Socket.IO's chat keeps what is typed while its server hangs and is replaced", async (test) => {
+  const cluster = await Cluster.start({ nodes: 1 });
+  const servers = [];
+  test.after(async () => {
+    await Promise.all(servers.map((server) => server.stop('SIGKILL')));
+    await cluster.stop();
+  });
+  const web = path.join(projectRoot, 'web');
+  const file = path.join(cluster.folder, 'chat.mjs');
+  const source = await readFile(path.join(web, 'packages/socketio/example/chat.mjs'), 'utf8');
+  await writeFile(file, source.replace("'inkmesh-socketio'", `'${pathToFileURL(path.join(web, 'packages/socketio/index.js'))}'`));
+  await symlink(path.join(web, 'node_modules'), path.join(cluster.folder, 'node_modules'));
+  const port = await freePort();
+  const start = () => {
+    servers.push(new Child(process.execPath, [file, String(port), cluster.nodes[0].http]));
+    return until('the server listens', () => servers.at(-1).stdout.includes(String(port)));
+  };
+  await start();
+  const windows = await Windows.open(test, `http://127.0.0.1:${port}`);
+  await windows.typeOn('Hello');
+  await windows.showUnsent();
+  await typeDuringOutage(windows, () => process.kill(servers[0].pid, 'SIGSTOP'), () => servers[0].stop('SIGKILL').then(start));
+  const shown = await windows.pages[0].locator('#messages li').allTextContents();
+  assert.deepEqual(shown.filter((text) => !text.startsWith('Somebody')).reverse(), windows.expected);
+});
 
 it('chat.html continues when nodes are killed, scrolls back, and shows text as text', async (test) => {
   const cluster = await Cluster.start();
@@ -143,8 +256,7 @@ it('the chat with htmx continues when nodes are killed, and no text becomes mark
   const env = { INKMESH_TOKEN: token, SSL_CERT_FILE: cluster.certificate.certificate, no_proxy: '127.0.0.1' };
   const options = { cwd: path.join(projectRoot, 'tests/e2e'), env };
   children.push(balancer.child, new Child(PYTHON, [example('htmx_chat.py'), `https://${balancer.address}`, String(port)], options));
-  const { text: source } = await until('the back end serves the page', () => httpGet(origin));
-  assert.doesNotMatch(source, /<script(?! src="\/(htmx|sse)\.js"><\/script>)|\bon\w+=|hx-on|js:/, 'the page has no script of its own');
+  await until('the back end serves the page', () => httpGet(origin));
 
   const windows = await Windows.open(test, origin);
   await windows.say(0, 'Hello');

@@ -100,8 +100,7 @@ it('curl removes a message', async () => {
   await until('the page is empty', async () => JSON.parse(await outputOf(inSpare('strokes?last=50&plain=1'))).strokes.length === 0);
 });
 
-it('the chat in ten lines shows text as text', async (test) => {
-  assert.equal(blocks.html[0].trim().split('\n').length, 10);
+it('the minimal chat shows text as text', async (test) => {
   const file = path.join(cluster.folder, 'chat.html');
   await writeFile(file, blocks.html[0].replace('channels/chat', 'channels/short'));
   const pages = [await browser.newPage(), await browser.newPage()];
@@ -111,7 +110,7 @@ it('the chat in ten lines shows text as text', async (test) => {
     await page.goto(pathToFileURL(file).href);
     await page.fill('input', sent[i]);
     await page.press('input', 'Enter');
-    await page.locator('li').nth(i).waitFor();
+    await page.locator('#messages li').nth(i).waitFor();
   }
   for (const page of pages) await eventually('both messages', async () => assert.deepEqual(await page.locator('li').allTextContents(), sent));
 });
@@ -121,7 +120,7 @@ it('EventSource and both Python programs get each stroke once although their nod
   const nodes = cluster.nodes.map((node) => node.http);
   await writeFile(path.join(cluster.folder, 'follow.py'), blocks.python[0]);
   await writeFile(path.join(cluster.folder, 'example.py'), blocks.python[1]);
-  await cp(path.join(projectRoot, 'web/python/inkmesh.py'), path.join(cluster.folder, 'inkmesh.py'));
+  await cp(path.join(projectRoot, 'web/packages/python/inkmesh.py'), path.join(cluster.folder, 'inkmesh.py'));
   const plain = start(test, command('follow.py').replace('python3', PYTHON));
   const pythons = [start(test, `${PYTHON} example.py`)];
 

@@ -1,7 +1,7 @@
 // Makes the calls of inkmesh-client/server that libraries.mjs sends, one JSON line each.
 import { createInterface } from 'node:readline';
 import { JsonStore } from '../../../docs/examples/json_store.mjs';
-import { Client, addChanges, channelOfRoom } from '../../../web/server/index.js';
+import { Client, addChanges, channelOfRoom } from '../../../web/packages/server/index.js';
 
 function plain(value) {
   if (value?.visible) return { ...value, visible: value.visible() };

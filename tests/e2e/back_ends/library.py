@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'web/python'))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'web/packages/python'))
 import inkmesh  # noqa: E402
 
 

@@ -1,4 +1,4 @@
-// What the libraries for back ends refuse, and what they warn about. tests/compat/differential compares all the rest with the releases.
+// What the libraries for back ends refuse, and what they warn about.
 // The cases are source text, because JSON lacks the wrong types.
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -60,7 +60,7 @@ const REFUSED = [
     [/^rooms must/, "rooms=['a']", "rooms: new Map([['a', 'read']])"],
     [/nodes accept 8192/, "own='x' * 6100", "own: 'x'.repeat(6100)"],
   ].map(([message, python, js]) => [message, `mesh.token(channels=rights, ${python})`, `mesh.token({ channels: rights, ${js} })`]),
-  [/positional|support expiresIn/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { algorithm: "HS256", expiresIn: 60 })'],
+  [/positional|support expiresIn/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { expiresIn: 60, algorithm: "HS256" })'],
 
   ...[
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
@@ -113,7 +113,16 @@ const REFUSED = [
   [/^(stop|signal) must/, 'mesh.follow(store(), stop=60)', 'mesh.follow(store, { signal: 60 })'],
   [/^changes must/, "add_changes(store(), {'changes': []})", 'addChanges(store, { changes: [] })'],
   [/^changes must/, "add_changes(store(), [{'id': 'a', 'deleted': '0'}])", "addChanges(store, [{ id: 'a', deleted: '0' }])"],
-  [/positional|as \{ reset/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
+  [/positional|options of addChanges/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
+
+  [/either exp or ttl/, 'mesh.token(rooms=rights, exp=2e9, ttl_s=60)', 'mesh.token({ rooms: rights, exp: 2e9, ttlS: 60 })'],
+  [/^partial must/, "mesh.history('a', partial=secret)", "mesh.history('a', { partial: secret })"],
+  [/^retry\w+ must/, "Client(url, retry_s='5s').close()", "new Client(url, { retryMs: '5s' })"],
+  [/^room\w+ must/, 'mesh.follow(store(), feed=False, until_idle=True, room_of=later)', "mesh.follow(store, { signal: AbortSignal.abort(), roomOf: new Map() })"],
+  [/support timeout,/, undefined, 'new Client(url, { timeout: 5 })'],
+  [/support until_idle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
+  [/^the options of new Client/, undefined, 'new Client(url, secret)'],
+  [/^ca must/, undefined, "new Client(url, { ca: 'ca.pem' })"],
 ];
 
 /** What the request contains, the call in Python, and the call in JavaScript. */
@@ -137,22 +146,14 @@ const HONOURED = [
 /** The warning, the call in Python, and the call in JavaScript. */
 const WARNED = [
   [/claim user_id: use sub/, "mesh.token(rooms=rights, user_id='u')", "mesh.token({ rooms: rights, user_id: 'u' })"],
-  [/ignores ttl/, 'mesh.token(rooms=rights, exp=2e9, ttl_s=60)', 'mesh.token({ rooms: rights, exp: 2e9, ttlS: 60 })'],
-  [/partial is neither/, "mesh.history('a', partial=secret)", "mesh.history('a', { partial: secret })"],
-  [/retry\w+ is ignored/, "Client(url, retry_s='5s').close()", "new Client(url, { retryMs: '5s' })"],
-  [/room\w+ is ignored/, 'mesh.follow(store(), feed=False, until_idle=True, room_of=later)', "mesh.follow(store, { signal: AbortSignal.abort(), roomOf: new Map() })"],
   [/as local time/, "mesh.revoke(sub='u', until=2e9, before=datetime.now() - timedelta(hours=1))"],
   [/JSON has no NaN/, undefined, "mesh.publish('a', [NaN, { n: NaN }])"],
   [/JSON has no Set/, undefined, "mesh.publish('a', { tags: new Set([1]) })"],
-  [/no option timeout,/, undefined, 'new Client(url, { timeout: 5 })'],
-  [/no option until_idle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
-  [/ignores a string/, undefined, 'new Client(url, secret)'],
-  [/ca has no certificate/, undefined, "new Client(url, { ca: 'ca.pem' })"],
 ];
 
 async function evaluate(test, language, calls) {
   const { url, requests } = await mockServer(test, () => [200, { strokes: [], cursor: {}, more: false, complete: true, version: '1' }]);
-  const { code, stdout, stderr } = await run(...COMMANDS[language](url, calls), { cwd: path.join(projectRoot, 'web/python'), env: { TZ: 'CET-1' } });
+  const { code, stdout, stderr } = await run(...COMMANDS[language](url, calls), { cwd: path.join(projectRoot, 'web/packages/python'), env: { TZ: 'CET-1' } });
   assert.equal(code, 0, stderr);
   const sent = requests.map(({ target, headers, body }) => `${target} ${headers.authorization} ${body}`);
   return { results: stdout.trim().split('\n').map((line) => JSON.parse(line)), sent, stderr };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { shapeOf } from '../../../web/client/drawing.js';
+import { shapeOf } from '../../../web/packages/client/drawing.js';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
@@ -44,7 +44,7 @@ describe('docs/apps/back_ends.md', () => {
 
   it('downloads inkmesh.py from a node', async () => {
     await check('sh', 'example.sh', blocks('sh')[0]);
-    const [served, source] = await Promise.all([cluster.folder, path.join(projectRoot, 'web/python')]
+    const [served, source] = await Promise.all([cluster.folder, path.join(projectRoot, 'web/packages/python')]
       .map((folder) => readFile(path.join(folder, 'inkmesh.py'), 'utf8')));
     assert.equal(served, source);
   });
@@ -105,7 +105,7 @@ for (const language of LANGUAGES) {
       assert.deepEqual((await library.call('history', [channel], { last: 4 })).strokes, (await library.call('history', [channel])).visible);
     });
 
-    it('reads exactly the newest visible strokes, also if a node sends more or refuses `last`', async (test) => {
+    it('reads exactly the newest visible strokes', async () => {
       const channel = `${language}_chat`;
       const acks = [];
       for (const text of ['first', 'hello', 'oops', 'bye']) acks.push(await library.call('publish', [channel, text]));
@@ -113,20 +113,11 @@ for (const language of LANGUAGES) {
       const body = JSON.stringify({ client: 'c', op: 1, removes: { [origin]: [[seq, seq]] } });
       assert.equal((await fetch(`${nodes[0]}/channels/${channel}/strokes`, { method: 'POST', body, headers: { authorization: `Bearer ${admin}` } })).status, 201);
       const { visible: _, before: _before, ...whole } = await library.call('history', [channel]);
-      const page = { ...whole, strokes: [...whole.strokes].reverse(), more: false };
-      const mock = await mockServer(test, ({ pathname, searchParams }) => (
-        pathname.includes('/old/') && searchParams.has('last') ? [400, { code: 'bad_message', message: 'unknown parameter' }] : [200, page]));
-      const mocked = open([mock.url]);
-      test.after(() => mocked.kill());
-
       const all = ['first', 'hello', 'bye'];
-      for (const [reader, name] of [[library, channel], [mocked, 'more'], [mocked, 'old']]) {
-        for (const [last, expected] of [[2, ['hello', 'bye']], ['1', ['bye']], [0, []], [4, all], [10_001, all]]) {
-          const { strokes, visible, cursor } = await reader.call('history', [name], { last });
-          assert.deepEqual([strokes.map(({ data }) => data), visible, cursor], [expected, strokes, whole.cursor], `${name}, last ${last}`);
-        }
+      for (const [last, expected] of [[2, ['hello', 'bye']], ['1', ['bye']], [0, []], [4, all], [10_001, all]]) {
+        const { strokes, visible, cursor } = await library.call('history', [channel], { last });
+        assert.deepEqual([strokes.map(({ data }) => data), visible, cursor], [expected, strokes, whole.cursor], `last ${last}`);
       }
-      assert.equal(mock.requests[0].target, '/channels/more/strokes?last=2&plain=1');
       const withoutEffect = [{ last: 1, cursor: {} }, { last: null }, { last: false }, { last: '' }];
       if (language === 'JavaScript') withoutEffect.push({ id: 7, last: 1 }, { first: 'Ann', last: 'Lee' }); // the caller's own records
       for (const options of withoutEffect) assert.deepEqual((await library.call('history', [channel], options)).strokes, whole.strokes);
@@ -153,14 +144,13 @@ for (const language of LANGUAGES) {
       await assert.rejects(library.call('history', [channel], { last: 1, before: 'yesterday' }), { status: 400 });
     });
 
-    it('scrolls back past nodes that are dead, incomplete or of 0.5.0, and fails if only those answer', async (test) => {
+    it('scrolls back past nodes that are dead or incomplete, and fails if only those answer', async (test) => {
       const strokes = (...seqs) => seqs.map((seq) => ({ origin: 'ws1~a', seq, ts: seq, client: 'c', op: seq, data: seq }));
       const pages = { c: { strokes: strokes(3), before: 'b' }, b: { strokes: [], before: 'a' }, a: { strokes: strokes(1, 2), before: null } };
       const dead = await mockServer(test, () => {});
-      const old = await mockServer(test, () => [200, { strokes: strokes(4), more: false, complete: true, cursor: { 'ws1~a': 4 }, version: '4' }]);
       const cutOff = await mockServer(test, () => [200, { strokes: [], more: false, complete: false, before: null }]);
       const good = await mockServer(test, ({ searchParams }) => [200, { ...pages[searchParams.get('before')], more: false, complete: true }]);
-      const [mixed, onlyOld, onlyCutOff] = [[dead, old, cutOff, good], [old], [cutOff]].map((servers) => {
+      const [mixed, onlyCutOff] = [[dead, cutOff, good], [cutOff]].map((servers) => {
         const reader = new Library(language, { nodes: servers.map(({ url }) => url), retry_s: 0, store: ':memory:' });
         test.after(() => reader.kill());
         return (options) => reader.call('history', ['chat'], options);
@@ -169,8 +159,6 @@ for (const language of LANGUAGES) {
       const filled = await mixed({ last: 3, before: 'c' });
       assert.deepEqual([filled.strokes, filled.before], [strokes(1, 2, 3), null]);
       assert.deepEqual(good.requests.map(({ target }) => target.split('?')[1]), ['last=3&before=c', 'last=2&before=b', 'last=2&before=a']);
-      const { before: unknown } = await onlyOld({ last: 1 });
-      for (const from of ['c', unknown]) await assert.rejects(onlyOld({ last: 1, before: from }), { code: 'bad_answer', message: /0\.5\.0/ });
       await assert.rejects(onlyCutOff({ last: 1, before: 'c' }), { code: 'incomplete' });
       assert.equal((await onlyCutOff({ last: 1, before: 'c', partial: true })).complete, false);
     });

@@ -1,9 +1,8 @@
-// events() of the Python library: against scripted nodes for what real ones rarely do, and against a cluster and a node of 0.4.0.
+// events() of the Python library: against scripted nodes for what real ones rarely do, and against a cluster.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import { keptRelease, withoutReleased } from '../../compat/released.mjs';
 import { Random } from '../../faults/random.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { startCutter } from '../support/cutter.mjs';
@@ -148,20 +147,14 @@ describe('with scripted nodes', { concurrency: 3 }, () => {
 });
 
 describe('with real nodes', () => {
-  let cluster, old, first, second, third, secret;
+  let cluster, first, second, third, secret;
   let ops = 0;
   before(async () => {
     cluster = await Cluster.start({ prepare: requireTokens });
     [third, first, second] = cluster.nodes;
     ({ secret } = cluster.issuer);
-    if (withoutReleased) return;
-    const prepare = (created) => {
-      created.nodes[0].program = keptRelease('0.4.0').program;
-      created.adminToken = cluster.adminToken;
-    };
-    old = await Cluster.start({ nodes: 1, settings: { auth: cluster.settings.auth }, prepare });
   });
-  after(() => Promise.all([cluster.stop(), old?.stop()]));
+  after(() => cluster.stop());
 
   function post(node, target, body) {
     return until(`${node.id} stores it`, async () => {
@@ -172,13 +165,13 @@ describe('with real nodes', () => {
   }
   const publish = (node, channel, data) => post(node, `/channels/${channel}/strokes`, { client: 'c', op: ++ops, data, retry: true });
 
-  it('starts where it is asked to, past a node of 0.4.0', async (test) => {
+  it('starts where it is asked to', async (test) => {
     const acks = [];
     for (let n = 0; n < 6; ++n) {
       acks.push(await publish(cluster.nodes[n % 3], 'starts', n));
       for (const node of cluster.nodes) await until('it has the stroke', async () => (await node.history('starts')).strokes.length > n);
     }
-    const follow = await python(test, [(old?.nodes[0] ?? third).http, first.http], { secret });
+    const follow = await python(test, [third.http, first.http], { secret });
     const cursor = Object.fromEntries(acks.slice(0, 3).map(({ origin, seq }) => [origin, seq]));
     const strangers = Object.fromEntries(Array.from({ length: 15_000 }, (_, n) => [`ws9~${n}`, 1]));
     const cases = [
@@ -196,11 +189,6 @@ describe('with real nodes', () => {
     for (const events of streams) assert.deepEqual((await events.take(1)).at(-1).stroke, stored);
     await assert.rejects((await follow('starts', { last: 10_001 })).take(), { code: 'bad_message', message: /last/ });
     await assert.rejects((await follow('starts', { since: Date.now() })).take(), { code: 'bad_message', message: /since/ });
-  });
-
-  it('names the release that a cluster of 0.4.0 lacks', { skip: withoutReleased }, async (test) => {
-    const follow = await python(test, [old.nodes[0].http], { secret, retry_s: 0 });
-    await assert.rejects((await follow('starts', { last: 1 })).take(), { code: 'bad_answer', message: /need release 0\.5\.0/ });
   });
 
   it('yields each stroke once, although connections are cut and the caller stops within batches', async (test) => {

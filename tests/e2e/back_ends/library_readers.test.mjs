@@ -5,7 +5,7 @@ import { createHash, randomInt } from 'node:crypto';
 import { readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { Client, channelOfRoom } from '../../../web/server/index.js';
+import { Client, channelOfRoom } from '../../../web/packages/server/index.js';
 import { projectRoot } from '../support/cluster.mjs';
 import { Child, run, sleep } from '../support/process.mjs';
 import { eventually } from '../support/waits.mjs';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { after, afterEach, before, it } from 'node:test';
-import { newKey } from '../../../web/encrypted/index.js';
+import { newKey } from '../../../web/packages/encrypted/index.js';
 import { App, set } from '../support/board_apps.mjs';
 import { BoardWindow, post, shape, storedElements, storedNow } from '../support/board.mjs';
 import { drop, images, inserted, png, showsImage } from '../support/board_files.mjs';

@@ -7,7 +7,7 @@ import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 
 const BOARD = 'editing';
-const STORE_TEXT_MS = 2_000; // of web/excalidraw/binding.js
+const STORE_TEXT_MS = 2_000; // of web/packages/excalidraw/binding.js
 
 let cluster;
 let node;

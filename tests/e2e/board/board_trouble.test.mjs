@@ -55,9 +55,9 @@ it('a change that does not reach the client within 5 s is called not saved, and 
   const window = await show(ann, 'overdue');
   await window.page.evaluate(() => {
     const { client } = globalThis.inkmesh;
-    const { publish } = client;
-    client.publish = () => { throw new TypeError('broken'); };
-    globalThis.repair = () => { client.publish = publish; };
+    const { _publish: publish } = client;
+    client._publish = () => { throw new TypeError('broken'); };
+    globalThis.repair = () => { client._publish = publish; };
   });
   await window.draw('r', [300, 300], [400, 400]);
   await until('the mark says so', async () => (await mark(window)) === 'not saved');
@@ -137,7 +137,7 @@ it('after a file was dropped on the board, a copy has the images of everybody', 
 
 it('a change that waits is counted once, however often its element was changed', async () => {
   await show(ann, 'count');
-  await ann.page.evaluate(() => { // publishes get lost on their way, so the page goes on sending
+  await ann.page.evaluate(() => { // publishes get lost on their way, so later versions wait behind the first
     const { send } = WebSocket.prototype;
     WebSocket.prototype.send = function losing(text) {
       if (globalThis.isRepaired || JSON.parse(text).type !== 'publish') send.call(this, text);
@@ -145,10 +145,10 @@ it('a change that waits is counted once, however often its element was changed',
   });
   await ann.add(shape('box'));
   let x = 300;
-  await until('several are sent', async () => {
+  await until('several wait', async () => {
     await ann.change('box', { x: ++x });
     await ann.handedOver();
-    return ann.page.evaluate(() => globalThis.inkmesh.client.waiting.length > 2);
+    return ann.page.evaluate(() => globalThis.inkmesh.client.waiting.length > 1);
   });
   assert.equal((await ann.state()).waiting, 1);
   await ann.page.evaluate(() => (globalThis.isRepaired = true));

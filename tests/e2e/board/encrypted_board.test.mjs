@@ -4,14 +4,12 @@ import { webcrypto } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
-import { newKey } from '../../../web/encrypted/index.js';
-import { inkmeshReleased as released } from '../../compat/released.mjs';
+import { newKey } from '../../../web/packages/encrypted/index.js';
 import { BoardWindow, allHold, post, sameScene, shape, textShape } from '../support/board.mjs';
 import { drop, inserted, png, showsImage } from '../support/board_files.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
-import { Splitter } from '../support/splitter.mjs';
 import { filesWith } from '../support/store_files.mjs';
 
 const SECRET = 'meet at the old mill';
@@ -216,20 +214,28 @@ it('a new encrypted board can begin with a copy of this board and its images', a
   await page.close();
 });
 
-it('the page opens when its scripts are requested from a node of the release before', async (context) => {
-  const mixed = await Cluster.create({ nodes: 2 });
-  context.after(() => mixed.stop());
-  const [older, newer] = mixed.nodes;
-  older.program = released;
-  for (const node of mixed.nodes) node.start();
-  await mixed.ready();
-  const splitter = await Splitter.listen((request) => (request.path === '/encrypted' ? newer : older));
-  await ann.visit(`${splitter.http}/encrypted?stay=1#new=empty`);
-  await ann.draw('r', [400, 300], [500, 400]);
-  await ann.saved();
-  const { strokes } = await older.history(channelOf(ann));
-  assert.deepEqual(strokes.map(({ data }) => Object.keys(data)), [['sealed']]);
-  assert.deepEqual(ann.elsewhere, []);
-  await ann.leave();
-  await splitter.close();
+it('people with different keys on an empty board are told', async () => {
+  await begin();
+  await bob.visit(linkOf(ann, 0).replace(/#.*/, `#key=${await newKey({ crypto: webcrypto })}`));
+  // Both draw before they learn of each other: a page that knows of another key stores nothing.
+  for (const [id, window] of Object.entries({ ann, bob })) {
+    await window.page.evaluate(() => globalThis.inkmesh.client.close());
+    await window.add(shape(id));
+    await until('the shape waits', () => window.page.evaluate(() => globalThis.inkmesh.client.state.waiting > 0));
+  }
+  for (const { page } of [ann, bob]) await page.evaluate(() => globalThis.inkmesh.client.connect());
+  for (const { page } of [ann, bob]) await page.getByText('This link has the key of another board').waitFor();
+});
+
+// The last one: a tab keeps its token.
+it('only people who may draw on the copy are offered an encrypted one', async () => {
+  for (const [window, right, count] of [[bob, 'read', 0], [ann, 'write', 1]]) {
+    const { page } = window;
+    const claims = Buffer.from(JSON.stringify({ channels: { 'drawing_*': right } })).toString('base64url');
+    await page.route('**/access*', (route) => route.fulfill({ json: { auth: true, sign_in: 'off', anonymous: 'none' } }));
+    await window.show(cluster.nodes[0].http, 'offered', { query: `#token=e30.${claims}.x` });
+    await page.getByTestId('main-menu-trigger').click();
+    await page.getByRole('link', { name: 'Handwriting pad' }).waitFor();
+    assert.equal(await page.getByText(/New encrypted board|Encrypted copy of this board/).count(), count, right);
+  }
 });

@@ -216,12 +216,3 @@ it('"Remove for good" reaches the file of a photo and its earlier versions, and 
   await press(teacher.page.getByRole('dialog'), 'Delete');
   await until('the title is removed', async () => !(await historyOf(list)).includes('Secret plan'));
 });
-
-it('if a node of release 0.5.0 refuses keep_history, Share makes a link without it, and says what that allows', async (t) => {
-  const asOldNode = (route) => (route.request().postData().includes('keep_history') ? route.fulfill({ status: 400, json: { code: 'bad_message' } }) : route.fallback());
-  await teacher.page.route('**/links', asOldNode);
-  t.after(() => teacher.page.unroute('**/links'));
-  const { token } = await share(`pad?board=${ann.prefix}old`);
-  assert.equal(claimsOf(token).inkmesh_keep_history, undefined);
-  assert.match(await teacher.page.locator('.made-link.write').textContent(), /also allows permanent deletion/);
-});

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
-import { newKey } from '../../../web/encrypted/key.js';
+import { newKey } from '../../../web/packages/encrypted/key.js';
 import { BoardWindow, shape, storedNow } from '../support/board.mjs';
 import { launch, storeCardBeforeLeaving } from '../support/browser.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';

@@ -9,7 +9,7 @@ import { keepToasts, launch } from '../support/browser.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, sleep, until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
-import { newKey } from '../../../web/encrypted/index.js';
+import { newKey } from '../../../web/packages/encrypted/index.js';
 
 const STEP_MS = 1_100; // changes that follow each other within a second are one step of the history
 const RED = '#e03131';

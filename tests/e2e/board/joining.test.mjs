@@ -74,11 +74,9 @@ it('a pupil joins by a code or a damaged link, and leaves nothing for the next o
     await type(page, typed);
     await says(answer).waitFor();
   }
-  for (const [status, answer] of [[429, 'busy'], [401, 'being upgraded']]) {
-    await page.route('**/codes/open', (route) => route.fulfill({ status, json: {} }), { times: 3 });
-    await type(page, 'zzz-zzz-zzz');
-    await says(answer).waitFor();
-  }
+  await page.route('**/codes/open', (route) => route.fulfill({ status: 429, json: {} }), { times: 3 });
+  await type(page, 'zzz-zzz-zzz');
+  await says('busy').waitFor();
   await type(page, 'zzz-zzz-zzz');
   await says('Nobody is showing').waitFor();
   const personal = { channel, code: 'BBBBBBBBB', link: `/pad?board=${name}#token=${ann.token}` };
@@ -195,7 +193,7 @@ it('the code of an encrypted board keeps its key from the nodes, outlives a node
 
   for (const [answer, sentence] of [
     [(route) => route.abort(), 'does not answer'],
-    [(route) => route.fulfill({ status: 404, headers: { 'access-control-allow-origin': '*' } }), 'being upgraded'],
+    [(route) => route.fulfill({ status: 403, headers: { 'access-control-allow-origin': '*' } }), 'HTTP 403'],
   ]) {
     await page.route('**/codes', answer);
     await page.locator('.typed-code [role=status]', { hasText: sentence }).waitFor();

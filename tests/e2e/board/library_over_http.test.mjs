@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { WebSocket } from 'ws';
-import { InkmeshClient } from '../../../web/client/inkmesh.js';
+import { InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { after, afterEach, before, it } from 'node:test';
+import { identityOf } from '../../../web/pages/common/identity.js';
 import { BoardWindow, shape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { assertAccessible, rename, saved } from '../support/pages.mjs';
@@ -46,6 +47,7 @@ const row = (name) => teacher.page.getByRole('group', { name });
 const clipboard = ({ page }) => page.evaluate(() => navigator.clipboard.readText());
 const tokenOf = (link) => new URLSearchParams(new URL(link).hash.slice(1)).get('token');
 const gate = ({ page }, words) => page.locator('#gate', { hasText: words }).waitFor();
+const question = ({ page }) => page.getByRole('dialog', { name: 'Unsaved changes' });
 const viewOnly = ({ page }) => page.locator('.mark', { hasText: 'view only' }).waitFor();
 
 async function copy(name) {
@@ -62,8 +64,8 @@ async function reset(name) {
   await press(row(name), 'Reset link');
 }
 
-async function downloaded({ page }) {
-  const [file] = await Promise.all([page.waitForEvent('download'), press(page.locator('#gate'), 'Download')]);
+async function downloaded({ page }, within = page.locator('#gate')) {
+  const [file] = await Promise.all([page.waitForEvent('download'), press(within, 'Download')]);
   return readFile(await file.path(), 'utf8');
 }
 
@@ -98,6 +100,7 @@ const onBoard = {
   cutOff: (window) => window.disconnect(),
   connect: (window) => window.connect(),
   rescued: /"id": "unsent"/,
+  isWaiting: ({ store }) => store === 'outbox',
   content: 'canvas',
 };
 const EDITORS = {
@@ -122,12 +125,13 @@ const EDITORS = {
     })),
     connect: ({ page }) => page.evaluate(() => void globalThis.inkmesh.provider.connect()),
     rescued: /unsent/,
+    isWaiting: ({ store, key }) => store === 'custom' && /^unsaved,/.test(key),
     content: '.ProseMirror',
   },
 };
 
 for (const [kind, editor] of Object.entries(EDITORS)) {
-  it(`${kind}: a link for editing and one for viewing; a reset locks a pupil out and keeps his work; so does a deletion`, async () => {
+  it(`${kind}: a link for editing and one for viewing; a reset locks a pupil out and keeps his work until he adds it; so does a deletion`, async () => {
     const { page } = teacher;
     await open(teacher, `${node.http}/${editor.address()}`);
     await editor.ready(teacher);
@@ -169,7 +173,17 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
     await open(pupil, view);
     await viewOnly(pupil);
     await open(pupil, await copy('Can edit'));
+    await question(pupil).waitFor();
+    assert.match(await downloaded(pupil, question(pupil)), editor.rescued);
+    await press(question(pupil), 'Close');
+    await editor.write(pupil, 'second');
     await editor.shows(teacher, 2);
+    await editor.shows(pupil, 2);
+    await editor.ready(pupil);
+    await pupil.page.reload();
+    await press(question(pupil), 'Add them');
+    await editor.shows(teacher, 3);
+    await editor.shows(pupil, 3);
     await editor.ready(pupil);
 
     await editor.cutOff(pupil);
@@ -185,6 +199,138 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
     if (key) assert.deepEqual(requests.filter((request) => request.includes(key)), []);
   });
 }
+
+/** Opens a new drawing of the teacher. Returns a function that resets its link for editing, and returns the new one. */
+async function shared(editor, suffix) {
+  await open(teacher, `${node.http}/${editor.address().replace(/(=\w+-\w)$/, `$1${suffix}`)}`);
+  await editor.ready(teacher);
+  await editor.write(teacher, 'first');
+  await editor.ready(teacher);
+  await teacher.page.click('#share');
+  return async () => {
+    await reset('Can edit');
+    await row('Can edit').getByText('This one is new.').waitFor();
+    return copy('Can edit');
+  };
+}
+
+for (const [kind, editor] of Object.entries(EDITORS)) {
+  it(`${kind}: what a link has left unsaved waits for that link or for an answer, also beside its tab, and never for another person`, async (test) => {
+    const guest = await BoardWindow.lean(browser);
+    test.after(() => guest.context.close());
+    const newLink = await shared(editor, 'kept');
+    const leaveUnsaved = async (window, word) => {
+      await editor.ready(window);
+      await editor.cutOff(window);
+      await editor.write(window, word);
+      await until('it is kept', async () => (await window.kept()).some(editor.isWaiting));
+    };
+    const first = await newLink();
+    await open(guest, first);
+    await leaveUnsaved(guest, 'reloaded');
+    await guest.page.reload();
+    await editor.shows(teacher, 2);
+    await until('nothing waits', async () => !(await guest.kept()).some(editor.isWaiting));
+    await leaveUnsaved(guest, 'unwanted');
+    const second = await newLink();
+
+    const tab = BoardWindow.of(await guest.context.newPage());
+    await keepSession(tab.page, { token: (await invite(cluster, 'eve')).token, renewedAt: Date.now() });
+    await open(tab, second);
+    await editor.ready(tab);
+    const countWaiting = async () => (await tab.kept()).filter(editor.isWaiting).length;
+    const ofGuest = await countWaiting();
+    await editor.write(tab, 'hers');
+    await editor.shows(teacher, 3);
+    // The teacher can have her change before she has its acknowledgement. If she left then, it would rightly wait for her.
+    await editor.ready(tab);
+    await until('only his changes wait', async () => (await countWaiting()) <= ofGuest);
+    assert.equal(await question(tab).count(), 0);
+    await keepSession(tab.page, {});
+
+    await open(tab, second);
+    await question(tab).waitFor();
+    if (kind === 'pad') await assertAccessible(tab.page);
+    await press(question(tab), 'Discard unsaved changes');
+    await until('nothing waits', async () => !(await tab.kept()).some(editor.isWaiting));
+    await leaveUnsaved(tab, 'wanted');
+    await open(guest, await newLink());
+    await press(question(guest), 'Add them');
+    await editor.shows(guest, 4);
+    await editor.shows(teacher, 4);
+    await until('nothing waits', async () => !(await guest.kept()).some(editor.isWaiting));
+  });
+}
+
+for (const kind of ['board', 'encrypted board']) {
+  it(`${kind}: an unsent image waits with its link`, async (test) => {
+    const guest = await BoardWindow.lean(browser);
+    test.after(() => guest.context.close());
+    const newLink = await shared(EDITORS[kind], 'image');
+    await open(guest, await newLink());
+    await guest.live();
+    await guest.context.route('**/files', (route) => route.abort());
+    const dataURL = `data:image/svg+xml;base64,${btoa('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>')}`;
+    await guest.page.evaluate((file) => globalThis.inkmesh.excalidraw.addFiles([file]), { id: 'photo', dataURL, mimeType: 'image/svg+xml' });
+    await guest.add(shape('image', { type: 'image', fileId: 'photo', scale: [1, 1], status: 'pending' }));
+    await teacher.holds(2);
+    await until('it is kept', async () => (await guest.kept('inkmesh-images')).length === 1);
+    const link = await newLink();
+    await gate(guest, 'This link no longer works');
+    await guest.context.unroute('**/files');
+
+    await open(guest, link);
+    await question(guest).waitFor();
+    await saved(guest.page);
+    const hasPhoto = () => teacher.page.evaluate(() => 'photo' in globalThis.inkmesh.excalidraw.getFiles());
+    assert.equal(await hasPhoto(), false);
+    assert.match(JSON.parse(await downloaded(guest, question(guest))).files.photo.dataURL, /^data:image\/svg/);
+    await press(question(guest), 'Add them');
+    await until('she has the image', hasPhoto);
+    await until('it is not kept', async () => (await guest.kept('inkmesh-images')).length === 0);
+  });
+}
+
+it('a file that was opened with another link is added only on request', async () => {
+  const newLink = await shared(EDITORS.board, 'file');
+  const owner = identityOf({ link: tokenOf(await newLink()) });
+  const link = await newLink();
+  await open(pupil, link);
+  await pupil.live();
+  await pupil.page.evaluate(async ([channel, text, more]) => {
+    const { target } = await new Promise((resolve) => (indexedDB.open('inkmesh-opened').onsuccess = resolve));
+    const transaction = target.result.transaction('files', 'readwrite');
+    transaction.objectStore('files').put({ name: 'plan.excalidraw', bytes: new TextEncoder().encode(text).buffer, ...more }, channel);
+    await new Promise((resolve) => (transaction.oncomplete = resolve));
+  }, [`drawing_${ann.prefix}bfile`, JSON.stringify({ type: 'excalidraw', elements: [shape('filed')] }), { owner }]);
+  await pupil.reload();
+  assert.match(await downloaded(pupil, question(pupil)), /"filed"/);
+  await pupil.holds(1);
+  await press(question(pupil), 'Add them');
+  await teacher.holds(2);
+  await until('it is not kept', async () => (await pupil.kept('inkmesh-opened')).length === 0);
+});
+
+it('the unsaved edits in the copy of a text that guests have shared in 1.0.0 are saved by the next link', async (test) => {
+  const guest = await BoardWindow.lean(browser);
+  test.after(() => guest.context.close());
+  const { text } = EDITORS;
+  const link = await (await shared(text, 'old'))();
+  // Without a token, a page uses the same database.
+  await open(guest, link.split('#')[0]);
+  await gate(guest, 'You need a link');
+  await text.write(guest, 'old');
+  await until('it is kept', async () => (await guest.kept()).some(text.isWaiting));
+  await guest.page.goto(`${node.http}/healthz`);
+  await guest.page.evaluate(async () => {
+    const { name } = (await indexedDB.databases()).find((one) => one.name.startsWith('inkmesh-text'));
+    const { target } = await new Promise((resolve) => (indexedDB.open(name).onsuccess = resolve));
+    await new Promise((resolve) => (target.result.transaction('custom', 'readwrite').objectStore('custom').delete('owned').onsuccess = resolve));
+    target.result.close();
+  });
+  await open(guest, link);
+  await text.shows(teacher, 2);
+});
 
 it('only she creates boards; links in the drawing have no token; clearing says whom it hits', async () => {
   const menu = async ({ page }) => {

@@ -7,7 +7,7 @@ import { launch } from '../support/browser.mjs';
 import { assertAccessible, rename, saved } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 import { invite, makeLink, startWithSignIn } from '../support/sign_in.mjs';
-import { channelOf } from '../../../web/common/address.js';
+import { channelOf } from '../../../web/pages/common/address.js';
 
 const NAME = 'Ms Lee';
 

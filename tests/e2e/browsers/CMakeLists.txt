@@ -1,6 +1,5 @@
 e2e_test(walk BROWSER LONG LABELS short)
 e2e_test(page_start BROWSER)
-e2e_test(composition BROWSER)
 e2e_test(story BROWSER LONG)
 e2e_test(lesson BROWSER LONG)
 e2e_test(policy BROWSER)

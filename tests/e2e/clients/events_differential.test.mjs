@@ -39,6 +39,8 @@ after(() => cluster.stop());
 const keyOf = ({ origin, seq }) => `${origin} ${seq}`;
 const withoutZeros = (cursor) => Object.fromEntries(Object.entries(cursor).filter(([, seq]) => seq > 0));
 const asOneLine = (json) => json?.replace(/[\r\n]/g, ' ').replace(/[\u0085\u2028\u2029]/g, (raw) => `\\u${raw.charCodeAt(0).toString(16).padStart(4, '0')}`);
+/** Without the keys that the node adds to a permanent removal. */
+const asSent = (removes) => removes && Object.fromEntries(Object.entries(removes).filter(([name]) => !/~(finished|original)$/.test(name)));
 /** From within the head of a response to several batches. */
 const cutSize = (random) => Math.ceil(random.next() < 0.5 ? random.spread(20, 4_000) : random.spread(4_000, 400_000));
 
@@ -102,7 +104,7 @@ class Drawing {
   /** The strokes that every reader must get in the same form, in one order. */
   comparable(strokes, compacted) {
     return strokes.filter((stroke) => !this.expunged.has(keyOf(stroke)) && !compacted.has(keyOf(stroke)))
-      .map(({ origin, seq, ts, client, op, removes, json }) => ({ origin, seq, ts, client, op, removes, json: asOneLine(json) }))
+      .map(({ origin, seq, ts, client, op, removes, json }) => ({ origin, seq, ts, client, op, removes: asSent(removes), json: asOneLine(json) }))
       .sort((a, b) => a.origin.localeCompare(b.origin) || a.seq - b.seq);
   }
 }

@@ -6,7 +6,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, it } from 'node:test';
-import { Drawing, shapeOf } from '../../../web/client/drawing.js';
+import { Drawing, shapeOf } from '../../../web/packages/client/drawing.js';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 import { deleteChannel } from '../support/waits.mjs';

@@ -107,6 +107,27 @@ describe('probes', () => {
   });
 });
 
+// tests/sim/surveys_test.cpp has the bounds.
+describe('GET /status?node=ID', () => {
+  // The peer would refuse the whole frame, and never answer.
+  for (const channel of ['no channel', '\0', 'x'.repeat(300)]) {
+    it(`the invalid channel ${JSON.stringify(channel.slice(0, 10))} does not reach the mesh`, async () => {
+      const url = `${cluster.nodes[0].http}/status?node=ws2&channel=${encodeURIComponent(channel)}`;
+      const status = await until('ws2 answers', async () => {
+        const answer = await fetch(url);
+        const body = await answer.json();
+        return answer.ok && body;
+      });
+      assert.equal(status.node, 'ws2');
+    });
+  }
+
+  it('a value that no node id can have belongs to the caller, as before this parameter', async () => {
+    const answer = await fetch(`${cluster.nodes[0].http}/status?node=draw.example.org`);
+    assert.equal((await answer.json()).node, 'ws1');
+  });
+});
+
 describe('POST /channels/{channel}/strokes', () => {
   it('returns 201 with the fields of the ack, and the stroke reaches subscribers', async () => {
     const channel = freshChannel();

@@ -12,8 +12,8 @@ import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/pro
 import * as encoding from 'lib0/encoding';
 import WebSocket from 'ws';
 import { writeUpdate } from 'y-protocols/sync';
-import { open } from '../../../web/client/inkmesh.js';
-import { encrypted, newKey } from '../../../web/encrypted/index.js';
+import { open } from '../../../web/packages/client/inkmesh.js';
+import { encrypted, newKey } from '../../../web/packages/encrypted/index.js';
 import { LANGUAGES, Library } from '../back_ends/libraries.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
-import { InkmeshClient } from '../../../web/client/inkmesh.js';
+import { InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { EventStream, entriesOf } from '../support/events.mjs';
 import { run } from '../support/process.mjs';

@@ -1,7 +1,7 @@
 // A chat over plain HTTP: plain streams, scrolling back, publishing only data, signals and credentials.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { compareStrokes, shapeOf } from '../../../web/client/drawing.js';
+import { compareStrokes, shapeOf } from '../../../web/packages/client/drawing.js';
 import { STROKES, ageStore } from '../support/aged_store.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { EventStream, entriesOf } from '../support/events.mjs';

@@ -3,7 +3,7 @@
 // INKMESH_SEED chooses the first seed, and INKMESH_SEEDS how many run.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { Drawing, compareStrokes, shapeOf } from '../../../web/client/drawing.js';
+import { Drawing, compareStrokes, shapeOf } from '../../../web/packages/client/drawing.js';
 import { Random } from '../../faults/random.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { entriesOf } from '../support/events.mjs';

@@ -1,6 +1,9 @@
 // The history: removed strokes stay readable for some days at every node, and what is removed for good at none.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import WebSocket from 'ws';
+import { Editor, InkmeshClient } from '../../../web/packages/client/inkmesh.js';
+import { LANGUAGES, Library } from '../back_ends/libraries.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { PATIENCE_MS, until } from '../support/process.mjs';
@@ -227,4 +230,73 @@ it('no route gives out a stroke once its permanent removal is stored, also witho
   await pair.ready();
   for (const channel in cursors) await completeHistory(late, channel);
   await assertWithheld(late, 'at the peer');
+});
+
+/** An Editor with one card, which every node has. `offline(change)` makes a change, and returns the function that sends it. */
+async function cardEditor(t, channel) {
+  let isOnline = true;
+  const sockets = [];
+  class Line extends WebSocket {
+    constructor(...args) {
+      super(...args);
+      sockets.push(this);
+    }
+    send(text) {
+      if (isOnline) super.send(text);
+    }
+  }
+  const client = new InkmeshClient({ urls: cluster.urls, WebSocket: Line });
+  t.after(() => client.close());
+  await client.ready;
+  const editor = new Editor(client, channel);
+  editor.draw({ i: 1 });
+  await until('the card is saved', () => editor.strokes.length === 1 && client.waiting.length === 0);
+  const offline = (change) => {
+    isOnline = false;
+    change();
+    return async () => {
+      isOnline = true;
+      for (const socket of sockets) socket.terminate();
+      await until('the change is answered', () => client.waiting.length === 0 && editor.waiting.length === 0);
+    };
+  };
+  return { editor, card: editor.strokes[0], offline };
+}
+
+const post = (node, channel, stroke) => fetch(`${node.http}/channels/${channel}/strokes`, { method: 'POST', body: JSON.stringify(stroke) });
+
+for (const sender of [...LANGUAGES, 'curl']) {
+  it(`a card that a page and ${sender} move at the same time stays one card`, async (t) => {
+    const channel = `drawing_moved_${sender}`;
+    const { editor, card, offline } = await cardEditor(t, channel);
+    const send = offline(() => editor.replace(card, { i: 2 }));
+    const removes = removesOf([card]);
+    const library = sender === 'curl' ? undefined : new Library(sender, { nodes: cluster.nodes.map(({ http }) => http), store: ':memory:' });
+    t.after(() => library?.kill());
+    const move = (i, node) => library?.call('publish', [channel, { i }], { removes }) ?? post(node, channel, { data: { i }, removes });
+    await move(3, cluster.nodes[0]);
+    await send();
+    assert.deepEqual(dataOf(editor.strokes), [2]);
+    for (const [i, node] of cluster.nodes.entries()) await move(4 + i, node);
+    await until('the last move has arrived', () => dataOf(editor.strokes).includes(6));
+    assert.deepEqual(dataOf(editor.strokes), [6]);
+  });
+}
+
+it('a permanently removed card returns neither with an offline move nor with undo', async (t) => {
+  const { editor, card, offline } = await cardEditor(t, 'drawing_finished');
+  const send = offline(() => editor.replace(card, { i: 2 }));
+  const { origin, seq } = await (await post(cluster.nodes[0], 'drawing_finished', { data: { i: 3 }, removes: removesOf([card]) })).json();
+  assert.equal((await post(cluster.nodes[1], 'drawing_finished', { removes: removesOf([{ origin, seq }], true) })).status, 201);
+  await send();
+  await offline(() => editor.undo())();
+  await until('the page has no card', () => editor.strokes.length === 0);
+  for (const node of cluster.nodes) {
+    await until(`${node.id} has no version`, async () => dataOf((await historyOf(node, 'drawing_finished')).strokes).length === 0);
+  }
+});
+
+it('only nodes mark a shape as finished', async () => {
+  const response = await post(cluster.nodes[0], 'drawing_forged', { removes: { 'card~finished': [[1, 1]] } });
+  assert.equal(response.status, 400);
 });

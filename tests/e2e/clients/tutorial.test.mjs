@@ -7,7 +7,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { launch, watch } from '../support/browser.mjs';
-import { artifactFolder, projectRoot } from '../support/cluster.mjs';
+import { artifactFolder, inkmesh, projectRoot } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
 import { Child, freePort, run, until } from '../support/process.mjs';
 
@@ -139,6 +139,13 @@ it('the tutorial, from start to end', async (t) => {
   await bob.reload();
   await show([ann, bob, cleo], [walls, roof, sun, ground], [mistake, scribble]);
   assert.deepEqual(errors.flat(), []);
+
+  // A user whose token lacks the channel is connected, but must not look so.
+  const token = (await run(inkmesh, ['token', '--key', path.join(app, 'token.secret'), '--user', 'cleo', '--channel', 'other=read'])).stdout.trim();
+  await cleo.route('**/token?*', (route) => route.fulfill({ body: token }));
+  await cleo.reload();
+  await cleo.locator('#state', { hasText: 'cleo is locked out' }).waitFor();
+  await cleo.locator('#error', { hasText: 'forbidden' }).waitFor();
 });
 
 it('the app in the README says in the console that the cluster of the tutorial wants a token', async (t) => {

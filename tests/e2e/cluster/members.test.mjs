@@ -108,11 +108,13 @@ it('a node that was tried out alone joins the cluster, and one with drawings onl
   await cluster.writeConfig();
   const [first, second, third] = cluster.nodes;
   for (const node of [first, second]) node.start();
-  await reports(second, /belongs to another cluster.*--forget-cluster/);
+  await reports(second, /belongs to another cluster.*inkmesh restore/);
   await second.stop();
-  second.start(['--forget-cluster']);
-  third.start();
+  const kept = `${second.dataFolder}.kept`;
+  await rename(second.dataFolder, kept);
+  for (const node of [second, third]) node.start();
   await healthy(first);
+  await merges.asAdmin(cluster, 0, 'restore', kept, first.http, '--yes');
   await assertStrokes(third, 2);
 });
 

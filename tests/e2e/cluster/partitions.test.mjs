@@ -1,6 +1,6 @@
-// Cut, stalled and reset links between nodes, and a paused node, while clients publish everywhere.
+// Cut, stalled and reset links between nodes, a paused node and a blocked port, while clients publish everywhere.
 import assert from 'node:assert/strict';
-import { after, before, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
@@ -42,7 +42,7 @@ it('clients of an isolated node can publish; acks wait for copies; all strokes m
   const links = await cutOff(alone);
   const pending = Array.from({ length: 20 }, (_, i) => clients[0].publish(channel, { alone: i }));
   let acked = 0;
-  for (const ack of pending) ack.then(() => ++acked);
+  for (const ack of pending) void ack.then(() => ++acked);
   await until('its own client gets its strokes', () => seen(clients[0], channel) === 3 + 20);
   await Promise.all(Array.from({ length: 20 }, (_, i) => clients[1].publish(channel, { majority: i })));
   await until('the other clients get theirs', () => seen(clients[2], channel) === 3 + 20);
@@ -180,4 +180,46 @@ it('a paused process catches up', async () => {
   await Promise.all(clients.map((client) => client.publish(channel, 'after')));
   await checker.finish(cluster.nodes);
   for (const client of clients) await client.close();
+});
+
+// Two nodes have four connections, and a firewall can block any one of them while the peer still counts as up.
+describe('presence at ws1 names ws2 as unreachable until it can list its clients again', () => {
+  let pair;
+  before(async () => {
+    pair = await Cluster.start({ nodes: 2, relayed: true });
+  });
+  after(() => pair?.stop());
+
+  // The fourth connection only carries the gossip of ws1.
+  for (const [from, role] of [
+    ['ws1', 'mesh'],
+    ['ws1', 'gossip'],
+    ['ws2', 'mesh'],
+  ]) {
+    it(`while ${from} cannot reach the ${role} port of its peer`, async (t) => {
+      const channel = `drawing_${from}_${role}`;
+      const [ann, bob] = ['ann', 'bob'].map((name, i) => new Client({ urls: [pair.urls[i]], name }));
+      t.after(() => Promise.all([ann.close(), bob.close()]));
+      const presenceIs = (what, isWanted) =>
+        until(what, async () => {
+          const reply = await ann.request({ type: 'presence', channel });
+          return isWanted(reply) && reply;
+        });
+      await ann.subscribe(channel);
+      await presenceIs('the nodes are connected', ({ unreachable }) => !unreachable);
+
+      const blocked = pair.links[0].relays.find((relay) => relay.from.id === from && relay.role === role);
+      blocked.cut();
+      await bob.subscribe(channel);
+      const partial = await presenceIs('the reply names a node', ({ unreachable }) => unreachable);
+      assert.deepEqual(partial.unreachable, ['ws2']);
+
+      blocked.heal();
+      const whole = await presenceIs('the list is whole', ({ unreachable, total }) => !unreachable && total === 2);
+      assert.deepEqual(whole.clients, [
+        { client: 'ann', node: 'ws1' },
+        { client: 'bob', node: 'ws2' },
+      ]);
+    });
+  }
 });

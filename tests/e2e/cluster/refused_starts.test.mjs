@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { change, format4, healthy, withoutReleased } from '../../compat/released.mjs';
+import { format4, unpack } from '../../compat/released.mjs';
+import { STORAGE } from '../../compat/scene.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
@@ -11,19 +12,17 @@ import { completeHistory } from '../support/waits.mjs';
 let cluster;
 let node;
 
-async function startCluster(program) {
-  await cluster?.stop();
-  cluster = await Cluster.start({ prepare: ({ nodes }) => nodes.forEach((each) => Object.assign(each, { program })) });
+before(async () => {
+  cluster = await Cluster.start();
   [node] = cluster.nodes;
   const request = { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: 'kept' }), headers: { connection: 'close' } };
   assert.equal((await fetch(`${node.http}/channels/drawing_a/strokes`, request)).status, 201);
-}
-before(() => startCluster(inkmesh));
+});
 after(() => cluster?.stop());
 
 /** `wrapper`: a command that runs the node. */
 async function assertRefused(reason, file = cluster.configFile, wrapper = []) {
-  await node.stop();
+  if (node.running) await node.stop();
   const [command, ...args] = [...wrapper, inkmesh, 'node', '--config', file, '--node', node.id];
   const { code, stderr } = await run(command, args);
   assert.equal(code, 1, stderr);
@@ -31,20 +30,20 @@ async function assertRefused(reason, file = cluster.configFile, wrapper = []) {
 }
 
 /** The manual lets operators erase the store of a node that says that it has left. */
-async function assertRefusedWithoutLeaving(...options) {
-  await node.stop();
+async function assertRefusedWithoutLeaving() {
+  if (node.running) await node.stop();
   const file = path.join(cluster.folder, 'others.yaml');
   await writeFile(file, cluster.yaml((listed, role) => listed[`${role}Port`], cluster.nodes.slice(1)));
-  const { code, stderr } = await run(inkmesh, ['node', '--config', file, '--node', node.id, ...options]);
+  const { code, stderr } = await run(inkmesh, ['node', '--config', file, '--node', node.id]);
   assert.equal(code, 2, stderr);
   assert.match(stderr, /Keep the store/);
   assert.doesNotMatch(stderr, /has left/);
 }
 
-async function assertStarts() {
+async function assertStarts(channel = 'drawing_a', stored = 'kept') {
   node.start();
   await node.ready();
-  assert.deepEqual((await completeHistory(node, 'drawing_a')).strokes.map(({ data }) => data), ['kept']);
+  assert.deepEqual((await completeHistory(node, channel)).strokes.map(({ data }) => data), [stored]);
 }
 
 it('with too few file descriptors', async () => {
@@ -59,11 +58,6 @@ it('with a cluster file that both removes a node and turns keys off', async () =
   await assertRefused(/found both: ws3 could not hand off its strokes\. Keep its entry/, file);
   await assertStarts();
   assert.deepEqual((await node.status()).peers.map(({ id }) => id), ['ws2', 'ws3']);
-});
-
-it('with --forget-cluster and a cluster file that lacks it', async () => {
-  await assertRefusedWithoutLeaving('--forget-cluster');
-  await assertStarts();
 });
 
 it('with a wrong --node, although storage.path leads to the store of a listed node', async (test) => {
@@ -82,16 +76,16 @@ it('with a wrong --node, although storage.path leads to the store of a listed no
   await listed.ready();
 });
 
-it('with a damaged node list that release 0.3.0 has left in its folder', { skip: withoutReleased }, async () => {
-  await startCluster(format4.program);
-  await healthy(node);
-  await node.stop();
-  node.program = inkmesh;
-  await Promise.all(cluster.others(node).map((other) => change(other, inkmesh)));
+it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
+  await cluster.stop();
+  cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE } });
+  [node] = cluster.nodes;
+  await unpack(path.join(format4.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
+  for (const other of cluster.others(node)) other.start();
   const file = path.join(node.dataFolder, 'old_list.yaml');
   await writeFile(file, 'nodes: [{id: ws1, cli');
   await assertRefused(/old_list\.yaml.*If it is damaged, delete it/s);
   await rm(file);
   await assertRefusedWithoutLeaving();
-  await assertStarts();
+  await assertStarts('drawing_last', 'only in the log');
 });

@@ -218,7 +218,7 @@ it('with auth, the commands need admin on * at a client address', async (test) =
   const token = issuer.token({ '*': 'admin' });
   assert.match((await ends(1, 'list', url)).stderr, /wants a valid token/);
   assert.match((await ends(1, 'changes', url, '--token', weak)).stderr, /the right admin on \*/);
-  assert.match((await ends(1, 'list', admin)).stderr, /use the node's client address/);
+  assert.match((await ends(1, 'list', admin)).stderr, /Use the node's client address/);
   await ends(0, 'changes', url, '--token', token);
   const wire = await Wire.open(ws);
   wire.send({ type: 'hello', client: 'tab', token: weak });

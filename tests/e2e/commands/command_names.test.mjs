@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { readAddress } from '../../../web/common/address.js';
+import { readAddress } from '../../../web/pages/common/address.js';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
 import { Issuer } from '../support/tokens.mjs';

@@ -1,26 +1,59 @@
-// inkmesh verify, at nodes that want tokens.
+// inkmesh verify and its HTTP calls, at nodes that want tokens.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { inkmesh } from '../support/cluster.mjs';
-import { Child, run, until } from '../support/process.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { Child, freePorts, run, until } from '../support/process.mjs';
 import { damage, textOfStoredSize } from '../support/store_files.mjs';
-import { startWithTokens } from '../support/tokens.mjs';
+import { requireTokens } from '../support/tokens.mjs';
 
 let cluster;
 let issuer;
+let adminPort;
 before(async () => {
-  ({ cluster, issuer } = await startWithTokens('{"*": write}'));
+  [adminPort] = await freePorts(1);
+  const prepare = async (created) => {
+    await requireTokens(created);
+    created.settings.auth.anonymous = '{"*": write}';
+    created.nodes[0].settings.admin = `127.0.0.1:${adminPort}`;
+  };
+  cluster = await Cluster.start({ nodes: 2, prepare });
+  ({ issuer } = cluster);
 });
 after(() => cluster?.stop());
 
 const verify = (token, ...options) => run(inkmesh, ['verify', cluster.nodes[0].http, ...options], { env: { INKMESH_TOKEN: token } });
+const ask = (method, target, rights) => fetch(`${cluster.nodes[0].http}${target}`, {
+  method, headers: { connection: 'close', ...(rights && { authorization: `Bearer ${issuer.token(rights)}` }) },
+});
 
 async function publish(node, channel, op, data) {
   const request = { method: 'POST', body: JSON.stringify({ client: 'ann', op, data }), headers: { connection: 'close' } };
   return (await fetch(`${node.http}/channels/${channel}/strokes`, request)).status;
 }
 
-it('needs the right admin', async () => {
+it('an administrator starts the check of the disk and sees its progress', async () => {
+  const before = Date.now() * 1000;
+  assert.equal((await ask('POST', '/verify')).status, 401);
+  assert.equal((await ask('GET', '/verify', { '*': 'write' })).status, 403);
+  const started = await ask('POST', '/verify', { '*': 'admin' });
+  assert.equal(started.status, 202);
+  const members = ['running', 'asked', 'began', 'checked_bytes', 'all_bytes', 'whole', 'damaged', 'repaired', 'waiting', 'lost', 'node'];
+  assert.deepEqual(Object.keys(await started.json()), members);
+  const ended = await until('the check has ended', async () => {
+    const progress = await (await ask('GET', '/verify', { '*': 'admin' })).json();
+    return progress.whole >= before && progress;
+  });
+  assert.deepEqual([ended.damaged, ended.repaired, ended.waiting, ended.lost], [0, 0, 0, 0]);
+});
+
+it('the address for operators has the check, too', async () => {
+  const answer = await fetch(`http://127.0.0.1:${adminPort}/verify`, { headers: { connection: 'close' } });
+  assert.equal(answer.status, 200);
+  assert.equal(typeof (await answer.json()).running, 'boolean');
+  assert.equal((await fetch(`http://127.0.0.1:${adminPort}/verify`, { method: 'POST' })).status, 202);
+});
+
+it('the command needs the right admin', async () => {
   const without = await verify('');
   assert.equal(without.code, 1);
   assert.match(without.stderr, /wants a valid token with the right admin: --token names it/);

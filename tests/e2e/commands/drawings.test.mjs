@@ -219,7 +219,7 @@ describe('export and import', () => {
       await writeFile(file, Buffer.from('{"format":"inkmesh drawing","version":1}\n{"data":"caf\xe9"}\n', 'latin1'));
       const { code, stderr } = await tool(command, node.http, 'in_ansi', file);
       assert.equal(code, 2);
-      assert.match(stderr, /saved\.jsonl: line 2 is not UTF-8, and probably "ANSI" \(Windows-1252\)\. Save the file again/);
+      assert.match(stderr, /saved\.jsonl:2: not text in UTF-8 or UTF-16\. Save the file as UTF-8/);
     }
     assert.deepEqual(await wordsOf('in_ansi'), []);
   });

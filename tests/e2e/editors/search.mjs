@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { artifactFolder } from '../support/cluster.mjs';
+import { limiter } from '../support/limiter.mjs';
 import { Run } from './run.mjs';
 import { shrink } from './shrink.mjs';
 import { killsNodes, stepsOf } from './steps.mjs';
@@ -17,22 +18,6 @@ const SHRINK_MS_MAX = 120_000;
 const SHRINK_TRIES = 3;
 const CONFIRM_TRIES = 6;
 const CONFIRM_LISTS = 5;
-
-/** Returns a function that runs tasks, at most `limit` at a time. */
-function limiter(limit) {
-  const waiting = [];
-  let running = 0;
-  return async (task) => {
-    if (running >= limit) await new Promise((resolve) => waiting.push(resolve));
-    else ++running;
-    try {
-      return await task();
-    } finally {
-      if (waiting.length > 0) waiting.shift()();
-      else --running;
-    }
-  };
-}
 
 export class Search {
   passed = 0;

@@ -13,15 +13,15 @@ const ROUNDS = [
   (steps) => steps.flatMap((step, i) => (step.do === 'start' ? [without(steps, i, 1)] : [])),
   (steps) => steps.flatMap((_, i) => (i % 4 === 0 ? [without(steps, i, 4)] : [])),
   (steps) => steps.map((_, i) => without(steps, i, 1)),
-  (steps) => steps.flatMap((step, i) => simpler(step).map((other) => steps.map((one, j) => (j === i ? other : one)))),
+  (steps, optional) => steps.flatMap((step, i) => simpler(step, optional).map((other) => steps.map((one, j) => (j === i ? other : one)))),
 ];
 
-function simpler(step) {
+function simpler(step, optional) {
   const omit = (keys) => Object.fromEntries(Object.entries(step).filter(([key]) => !keys.includes(key)));
-  const keys = OPTIONAL.filter((key) => key in step);
+  const keys = optional.filter((key) => key in step);
   const variants = keys.map((key) => omit([key]));
   if (keys.length > 1) variants.push(omit(keys));
-  if (step.count > 1) variants.push({ ...step, count: step.count >> 1 });
+  for (const key of ['count', 'frames']) if (step[key] > 1) variants.push({ ...step, [key]: step[key] >> 1 });
   return variants;
 }
 
@@ -30,14 +30,15 @@ function simpler(step) {
  * @param {object[]} steps
  * @param {(steps: object[]) => Promise<boolean>} fails
  * @param {() => boolean} mayGoOn
+ * @param {string[]} optional The fields that a step can do without.
  */
-export async function shrink(steps, fails, mayGoOn = () => true) {
+export async function shrink(steps, fails, mayGoOn = () => true, optional = OPTIONAL) {
   const length = (list) => JSON.stringify(list).length;
   const key = (list) => JSON.stringify(list);
   const tried = new Set();
   let best = steps;
   for (let round = 0; round < ROUNDS.length && mayGoOn(); ++round) {
-    const candidates = ROUNDS[round](best).map(tidy).filter((list) => !tried.has(key(list)) && tried.add(key(list)));
+    const candidates = ROUNDS[round](best, optional).map(tidy).filter((list) => !tried.has(key(list)) && tried.add(key(list)));
     const results = await Promise.all(candidates.map(fails));
     const failing = candidates.filter((_, i) => results[i]).sort((a, b) => length(a) - length(b));
     if (failing.length === 0) continue;

@@ -27,18 +27,6 @@ class Script {
     this.room = this.random.pick(['notes', 'board']);
   }
 
-  chance(probability) {
-    return this.random.next() < probability;
-  }
-  /** A whole number. Each order of magnitude is equally likely. */
-  size(low, high) {
-    return Math.round(this.random.spread(low, high));
-  }
-  /** @param {[number, any][]} choices weights and values */
-  weighted(choices) {
-    let left = this.random.next() * choices.reduce((sum, [weight]) => sum + weight, 0);
-    return choices.find(([weight]) => (left -= weight) < 0)[1];
-  }
   /** Leaves out the members that are false, so that printed steps are short. */
   add(step) {
     this.steps.push(Object.fromEntries(Object.entries(step).filter(([, value]) => value !== false)));
@@ -46,7 +34,7 @@ class Script {
 
   write() {
     // Each seed leaves out some kinds of steps, so that the others meet more often.
-    const sometimes = (weight, share = 0.6) => (this.chance(share) ? weight : 0);
+    const sometimes = (weight, share = 0.6) => (this.random.chance(share) ? weight : 0);
     const actions = [
       [10, this.edit],
       [2, this.join],
@@ -60,7 +48,7 @@ class Script {
       [sometimes(4), this.changeToken],
       [sometimes(3), this.disturb],
       [sometimes(3), this.moveCursor],
-      [sometimes(2, 0.3), (app) => this.add({ do: 'stateless', ...this.editorOf(app), bytes: this.size(1, 40_000) })],
+      [sometimes(2, 0.3), (app) => this.add({ do: 'stateless', ...this.editorOf(app), bytes: this.random.size(1, 40_000) })],
       [sometimes(2, 0.15), this.nest],
       [sometimes(2, 0.08), this.paste],
       [sometimes(1.5, 0.08), this.burst],
@@ -71,7 +59,7 @@ class Script {
     for (let left = this.random.whole(6, 24); left > 0; --left) {
       if (this.apps.length === 0) this.join();
       if (this.apps.length === 0) break;
-      this.weighted(actions).call(this, this.random.pick(this.apps));
+      this.random.weighted(actions).call(this, this.random.pick(this.apps));
       this.maybePause();
     }
     if (this.kills) this.saveAndKill();
@@ -80,7 +68,7 @@ class Script {
 
   /** Without a pause, the next step runs before the clients handle any event. */
   maybePause() {
-    if (this.chance(0.6)) this.add({ do: 'pause', ms: this.size(1, 80) });
+    if (this.random.chance(0.6)) this.add({ do: 'pause', ms: this.random.size(1, 80) });
   }
 
   editorOf(app) {
@@ -90,16 +78,16 @@ class Script {
   start(options) {
     const app = { name: NAMES[this.started++], client: this.random.pick(CLIENTS), rooms: [this.room] };
     const isLatest = app.client === 'hocuspocus4';
-    app.sessionAwareness = isLatest && this.chance(0.4);
+    app.sessionAwareness = isLatest && this.random.chance(0.4);
     this.add({
       do: 'start',
       app: app.name,
       client: app.client,
       node: this.random.whole(0, 2),
       sessionAwareness: app.sessionAwareness,
-      flushDelay: isLatest && this.chance(0.3) && this.size(2, 60),
-      deflate: this.chance(0.1),
-      audited: this.chance(0.5),
+      flushDelay: isLatest && this.random.chance(0.3) && this.random.size(2, 60),
+      deflate: this.random.chance(0.1),
+      audited: this.random.chance(0.5),
       ...options,
     });
     return app;
@@ -107,18 +95,18 @@ class Script {
 
   join() {
     if (this.apps.length >= APPS_AT_ONCE || this.started === NAMES.length) return;
-    const token = this.chance(0.3) && this.tokenKind();
-    const app = this.start({ token, lateMs: this.lateMs(), renews: this.chance(0.3), relayed: this.chance(0.4) });
+    const token = this.random.chance(0.3) && this.tokenKind();
+    const app = this.start({ token, lateMs: this.lateMs(), renews: this.random.chance(0.3), relayed: this.random.chance(0.4) });
     this.apps.push(app);
     const editor = this.editorOf(app);
     this.add({ do: 'open', ...editor });
     // React's StrictMode runs each effect twice.
-    if (this.chance(0.2)) this.add({ do: 'open', ...editor, fresh: this.chance(0.5) });
-    if (this.chance(0.5)) this.add({ do: 'await', ...editor });
+    if (this.random.chance(0.2)) this.add({ do: 'open', ...editor, fresh: this.random.chance(0.5) });
+    if (this.random.chance(0.5)) this.add({ do: 'await', ...editor });
   }
 
   leave(app, how = this.random.pick(['destroy', 'exit', 'reset', 'crash', 'saved'])) {
-    if (this.chance(0.7)) this.edit(app);
+    if (this.random.chance(0.7)) this.edit(app);
     this.add({ do: 'leave', app: app.name, how });
     this.apps = this.apps.filter((other) => other !== app);
   }
@@ -130,17 +118,17 @@ class Script {
     const editor = this.editorOf(app);
     this.add({ do: 'open', ...editor });
     this.add({ do: 'await', ...editor });
-    this.add({ do: 'burst', ...editor, of: 'rows', count: this.size(100, 3_000) });
+    this.add({ do: 'burst', ...editor, of: 'rows', count: this.random.size(100, 3_000) });
     this.add({ do: 'leave', app: app.name, how: this.random.pick(['destroy', 'exit', 'reset']) });
   }
 
   edit(app) {
     const at = this.random.whole(0, 100);
     const key = this.random.pick(['a', 'b', 'c']);
-    const bytes = this.chance(0.9) ? this.size(1, 100) : this.size(100, 40_000);
-    const [what, members] = this.weighted([
+    const bytes = this.random.chance(0.9) ? this.random.size(1, 100) : this.random.size(100, 40_000);
+    const [what, members] = this.random.weighted([
       [4, ['insert', { at, bytes }]],
-      [2, ['delete', { at, length: this.size(1, 200) }]],
+      [2, ['delete', { at, length: this.random.size(1, 200) }]],
       [3, ['set', { key, bytes }]],
       [1, ['unset', { key }]],
     ]);
@@ -151,7 +139,7 @@ class Script {
     const editor = this.editorOf(app);
     this.add({ do: 'set', ...editor, key: 'deep', depth: this.random.pick([20, 65, 65, 300, LIMITS.depth - 5, LIMITS.depth + 50]) });
     this.maybePause();
-    if (this.chance(0.6)) this.add({ do: 'unset', ...editor, key: 'deep' });
+    if (this.random.chance(0.6)) this.add({ do: 'unset', ...editor, key: 'deep' });
     this.edit(app);
   }
 
@@ -161,22 +149,22 @@ class Script {
     const [count, share] = this.random.pick([[1, 0.9], [1, 1.2], [6, 0.7], [12, 0.8]]);
     for (let i = 0; i < count; ++i) this.add({ do: 'set', ...editor, key: `photo${i}`, bytes: Math.round(share * LIMITS.messageBytes) });
     this.maybePause();
-    if (this.chance(0.5)) this.add({ do: 'unset', ...editor, key: 'photo0' });
+    if (this.random.chance(0.5)) this.add({ do: 'unset', ...editor, key: 'photo0' });
   }
 
   burst(app) {
-    this.add({ do: 'burst', ...this.editorOf(app), of: this.random.pick(['rows', 'letters', 'moves']), count: this.size(50, 3_000) });
+    this.add({ do: 'burst', ...this.editorOf(app), of: this.random.pick(['rows', 'letters', 'moves']), count: this.random.size(50, 3_000) });
   }
 
   recreate(app) {
     const editor = this.editorOf(app);
-    if (this.chance(0.5)) {
+    if (this.random.chance(0.5)) {
       this.add({ do: 'close', ...editor });
       this.maybePause();
-      if (this.chance(0.3)) this.edit(app);
-      if (this.chance(0.15)) return;
+      if (this.random.chance(0.3)) this.edit(app);
+      if (this.random.chance(0.15)) return;
     }
-    this.add({ do: 'open', ...editor, fresh: this.chance(0.4) });
+    this.add({ do: 'open', ...editor, fresh: this.random.chance(0.4) });
   }
 
   openAnother(app) {
@@ -192,13 +180,13 @@ class Script {
     this.add(first);
     for (let left = this.random.whole(0, 3); left > 0; --left) {
       this.maybePause();
-      this.weighted([[5, this.edit], [1, this.recreate], [1, this.moveCursor]]).call(this, app);
+      this.random.weighted([[5, this.edit], [1, this.recreate], [1, this.moveCursor]]).call(this, app);
     }
-    if (this.chance(0.2)) return;
+    if (this.random.chance(0.2)) return;
     this.maybePause();
     this.add(second);
     this.maybePause();
-    if (this.chance(0.5)) this.edit(app);
+    if (this.random.chance(0.5)) this.edit(app);
   }
 
   goOffline(app) {
@@ -211,15 +199,15 @@ class Script {
   }
 
   tokenKind() {
-    return this.weighted([[4, 'read'], [2, 'expired'], [1, 'expiring'], [1, 'wrong'], [1, 'foreign'], [0.5, 'missing']]);
+    return this.random.weighted([[4, 'read'], [2, 'expired'], [1, 'expiring'], [1, 'wrong'], [1, 'foreign'], [0.5, 'missing']]);
   }
   lateMs() {
-    return this.chance(0.2) && this.size(2, 300);
+    return this.random.chance(0.2) && this.random.size(2, 300);
   }
 
   changeToken(app) {
     const step = (token) => ({ do: 'token', app: app.name, token, lateMs: this.lateMs() });
-    if (this.chance(0.4)) return this.add(step('write'));
+    if (this.random.chance(0.4)) return this.add(step('write'));
     const token = this.tokenKind();
     if (token !== 'expiring') return this.between(step(token), app, step('write'));
     this.add(step(token));
@@ -237,7 +225,7 @@ class Script {
   }
 
   moveCursor(app) {
-    this.add({ do: 'cursor', ...this.editorOf(app), hidden: this.chance(0.15) });
+    this.add({ do: 'cursor', ...this.editorOf(app), hidden: this.random.chance(0.15) });
   }
 
   saveAndKill() {
@@ -249,7 +237,7 @@ class Script {
   }
 
   kill(app) {
-    if (app.client.startsWith('hocuspocus') && this.chance(0.7)) this.leave(app, 'kill');
+    if (app.client.startsWith('hocuspocus') && this.random.chance(0.7)) this.leave(app, 'kill');
     else this.add({ do: 'kill', node: this.random.whole(0, 2) });
   }
 }

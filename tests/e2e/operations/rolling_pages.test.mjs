@@ -9,21 +9,21 @@ import { PATIENCE_MS, until } from '../support/process.mjs';
 import { inkmeshReleased as released } from '../../compat/released.mjs';
 import { Splitter } from '../support/splitter.mjs';
 
-const isPage = ({ path }) => ['/', '/pad', '/mesh'].includes(path);
-const REFERENCE = /(?:["'(]|\.\/)((?:assets\/)?(?:fonts\/)?[\w./-]+-?[\w-]*\.(?:js|css|woff2|svg))/g;
+const isPage = ({ path }) => ['/', '/pad', '/mesh', '/encrypted'].includes(path);
 
 /**
- * Stands in front of today's node, and gives each script and style of its pages a name that the release before does not have. Those
- * that have not changed since then would hide a fault.
+ * Stands in front of a node, and gives each script and style of its pages a name that the other release does not have. Those that are
+ * the same in both releases would hide a bug.
  */
 class Renamer extends Splitter {
   async forward(request, response) {
-    request.url = request.url.replace('/assets/changed/', '/assets/');
-    const { pathname: path } = new URL(request.url, this.http);
-    if (request.method !== 'GET' || !isPage({ path })) return super.forward(request, response);
+    const own = `assets/${this.choose().id}/`;
+    request.url = request.url.replace(own, 'assets/');
+    const { pathname: path, searchParams } = new URL(request.url, this.http);
+    if (request.method !== 'GET' || !isPage({ path }) || searchParams.has('whole')) return super.forward(request, response);
     const { status, headers, text } = await httpGet(`${this.choose().http}${request.url}`, PATIENCE_MS);
     response.writeHead(status, { 'content-type': headers.get('content-type') });
-    return response.end(text.replace(/(href|src)="assets\//g, '$1="assets/changed/'));
+    return response.end(text.replace(/(href|src)="assets\//g, `$1="${own}`));
   }
 }
 
@@ -36,10 +36,11 @@ let browser;
 
 before(async () => {
   cluster = await Cluster.create({ nodes: 2 });
-  [older, today] = cluster.nodes;
-  older.program = released;
+  [, today] = cluster.nodes;
+  cluster.nodes[0].program = released;
   for (const node of cluster.nodes) node.start();
   await cluster.ready();
+  older = await Renamer.listen(() => cluster.nodes[0]);
   newer = await Renamer.listen(() => today);
   gone = await Splitter.listen(() => today);
   gone.forward = (_, response) => response.writeHead(404, { 'cache-control': 'no-store' }).end();
@@ -47,6 +48,7 @@ before(async () => {
 });
 after(async () => {
   await browser?.close();
+  await older?.close();
   await newer?.close();
   await gone?.close();
   await cluster?.stop();
@@ -54,37 +56,45 @@ after(async () => {
 
 const speaksGerman = (window) => until('German texts', () => window.page.evaluate(() => /verbunden|gespeichert/.test(document.querySelector('.mark')?.textContent)));
 
-/** Who answers a request, and whether the page must be loaded again as one file then. */
+/** Who answers a request. In each case the page must be loaded again as one file. */
 const WAYS = {
-  'the page comes from the new node, everything else from the old one': [(request) => (isPage(request) ? newer : older), true],
-  'the page comes from the old node, everything else from the new one': [(request) => (isPage(request) ? older : newer), false],
-  'only the first answer comes from the new node': [({ number }) => (number === 0 ? newer : older), true],
-  'the nodes take turns': [({ number }) => [newer, older][number % 2], true],
-  'the old node has no styles for the new page': [({ path }) => (path.endsWith('.css') ? older : newer), true],
+  'the page comes from the new node, everything else from the old one': (request) => (isPage(request) ? newer : older),
+  'the page comes from the old node, everything else from the new one': (request) => (isPage(request) ? older : newer),
+  'only the first answer comes from the new node': ({ number }) => (number === 0 ? newer : older),
+  'only the first answer comes from the old node': ({ number }) => (number === 0 ? older : newer),
+  'the nodes take turns': ({ number }) => [newer, older][number % 2],
+  'the old node has no styles for the new page': ({ path }) => (path.endsWith('.css') ? older : newer),
 };
 
-for (const [name, [choose, isWhole]] of Object.entries(WAYS)) {
+for (const [name, choose] of Object.entries(WAYS)) {
   test(`the board opens in the person's language when ${name}`, async (context) => {
     const splitter = await Splitter.listen(choose);
     context.after(() => splitter.close());
     const window = await BoardWindow.open(browser, splitter.http, 'split', { query: '&stay=1#token=', locale: 'de-DE', wait: false });
-    if (isWhole) await until('the page is loaded as a whole', () => window.page.evaluate(() => !document.querySelector('script[src]')));
+    await until('the page is loaded as a whole', () => window.page.evaluate(() => !document.querySelector('script[src]')));
     await window.live();
     await speaksGerman(window);
-    assert.equal(splitter.requests.some(({ url }) => url.includes('whole=1')), isWhole);
+    assert.ok(splitter.requests.some(({ url }) => url.includes('whole=1')));
     assert.ok(!window.page.url().includes('whole'), `the address that people share has no trace of that: ${window.page.url()}`);
     assert.deepEqual([window.errors, window.elsewhere], [[], []]);
     await window.close();
   });
 }
 
-test('the pad and the cluster page open when the page and its scripts come from different nodes', async (context) => {
+test('the pad, an encrypted board and the cluster page open when the page and its scripts come from different nodes', async (context) => {
   for (const [pages, others] of [[newer, older], [older, newer]]) {
     const splitter = await Splitter.listen((request) => (isPage(request) ? pages : others));
     context.after(() => splitter.close());
     const pad = await Window.open(browser, splitter.http, 'split', { query: '&stay=1' });
     assert.deepEqual([pad.errors, pad.elsewhere], [[], []]);
     await pad.close();
+    const board = await BoardWindow.create(browser);
+    await board.visit(`${splitter.http}/encrypted?stay=1#new=empty`);
+    await board.draw('r', [400, 300], [500, 400]);
+    await board.saved();
+    const { strokes } = await today.history(`drawing_u::${new URL(board.page.url()).searchParams.get('board')}`);
+    assert.deepEqual([strokes.map(({ data }) => Object.keys(data)), board.elsewhere], [[['sealed']], []]);
+    await board.close();
     const mesh = await browser.newPage();
     const { errors } = watch(mesh);
     await mesh.goto(`${splitter.http}/mesh`);
@@ -94,29 +104,8 @@ test('the pad and the cluster page open when the page and its scripts come from 
   }
 });
 
-test('a new node has each file of the pages of the release before, with the same content', async () => {
-  const waiting = ['', 'pad', 'mesh', 'text'];
-  const seen = new Set(waiting);
-  for (const file of waiting) {
-    const [before, now] = await Promise.all([older, today].map((node) => fetch(`${node.http}/${file}`)));
-    const text = await before.text();
-    if (file.startsWith('assets/')) {
-      assert.equal(now.status, 200, file);
-      assert.equal(await now.text(), text, file);
-      assert.match(now.headers.get('cache-control'), /immutable/, file);
-    }
-    for (const [, name] of text.matchAll(REFERENCE)) {
-      const path = name.startsWith('assets/') ? name : `assets/${name.replace(/^\.?\//, '')}`;
-      if (seen.has(path)) continue;
-      seen.add(path);
-      if ((await fetch(`${older.http}/${path}`, { method: 'HEAD' })).status === 200) waiting.push(path);
-    }
-  }
-  assert.ok(waiting.length > 100, `${waiting.length} files`);
-});
-
 test('files are the same without compression, and no cache keeps the answer that one is missing', async () => {
-  const path = /assets\/main-\w+\.js/.exec((await httpGet(`${older.http}/`)).text)[0];
+  const path = /assets\/main-\w+\.js/.exec((await httpGet(`${today.http}/`)).text)[0];
   const [packed, plain] = await Promise.all(['gzip', 'identity'].map(async (encoding) => {
     const answer = await fetch(`${today.http}/${path}`, { headers: { 'accept-encoding': encoding } });
     assert.equal(answer.headers.get('content-encoding'), encoding === 'gzip' ? 'gzip' : null);

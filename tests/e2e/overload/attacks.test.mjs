@@ -1,4 +1,5 @@
 // Invalid and hostile frames, requests and handshakes. Each one gets an error or a close, and the node keeps working.
+// tests/server has more broken frames, and the deadlines of handshakes and pings.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
@@ -66,17 +67,8 @@ const get = (path, headers = '') => `GET ${path} HTTP/1.1\r\nHost: x\r\n${header
 
 describe('invalid frames close the connection with 1002', () => {
   const cases = {
-    'a frame without a mask': [frame(opcode.text, ping, { mask: false })],
-    'a reserved bit (RSV1: compression that was not negotiated)': [frame(opcode.text, ping, { rsv: 4 })],
     'a reserved bit (RSV3)': [frame(opcode.text, ping, { rsv: 1 })],
-    'an unknown data opcode': [frame(3, ping)],
     'an unknown control opcode': [frame(11, '')],
-    'a fragmented ping': [frame(opcode.ping, 'x', { fin: false })],
-    'a ping of 126 bytes': [frame(opcode.ping, 'x'.repeat(126))],
-    'a continuation without a first frame': [frame(opcode.continuation, ping)],
-    'a new message within a fragmented one': [frame(opcode.text, '{', { fin: false }), frame(opcode.text, ping)],
-    'a close of one byte': [frame(opcode.close, 'x')],
-    'a close with a code that must not be sent': [frame(opcode.close, Buffer.from([0x03, 0xed]))],
     'a close with code 0': [frame(opcode.close, Buffer.from([0, 0]))],
   };
   for (const [name, frames] of Object.entries(cases)) {
@@ -100,9 +92,6 @@ describe('text that is not UTF-8 closes the connection with 1007', () => {
       assert.equal(await closeCodeAfter(frame(opcode.text, text)), 1007);
     });
   }
-  it('in the reason of a close frame closes it as well', async () => {
-    assert.ok([1002, 1007].includes(await closeCodeAfter(frame(opcode.close, Buffer.from([0x03, 0xe8, 0xff, 0xfe])))));
-  });
 });
 
 describe('sizes', () => {
@@ -115,12 +104,6 @@ describe('sizes', () => {
   it('a length with its highest bit set closes with 1002 or 1009', async () => {
     const bytes = Buffer.concat([Buffer.from([0x81, 0xff]), Buffer.alloc(8, 0xff), Buffer.alloc(4)]);
     assert.ok([1002, 1009].includes(await closeCodeAfter(bytes)));
-  });
-
-  it('fragments that exceed the limit together close with 1009', async () => {
-    const frames = [frame(opcode.text, '"', { fin: false })];
-    for (let i = 0; i < 130; ++i) frames.push(frame(opcode.continuation, 'x'.repeat(4096), { fin: false }));
-    assert.equal(await closeCodeAfter(...frames), 1009);
   });
 
   it('accepts a fragmented message that is split within a character, with a ping in between', async () => {
@@ -145,10 +128,6 @@ describe('sizes', () => {
     }
     assert.equal((await raw.nextMessage()).type, 'pong');
     raw.destroy();
-  });
-
-  it('answers a close with its code', async () => {
-    assert.equal(await closeCodeAfter(frame(opcode.close, Buffer.from([0x03, 0xe8]))), 1000);
   });
 });
 
@@ -218,15 +197,12 @@ describe('invalid HTTP requests are refused', () => {
     'a Last-Event-ID of brackets, 90,000 deep': eventsRequest('c', '', '['.repeat(90_000)),
     'a long Last-Event-ID on another route': get('/healthz', `Last-Event-ID: ${'y'.repeat(600_000)}\r\n`),
     '20,000 headers': get('/healthz', 'X-A: b\r\n'.repeat(20_000)),
-    'an unknown method': 'BREW / HTTP/1.1\r\nHost: x\r\n\r\n',
     'a body of 10 GB, announced': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 10737418240\r\n\r\n',
     'a length that is no number': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: many\r\n\r\n',
     'a negative length': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n',
     'a length past 64 bits':
       'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999999999999999\r\n\r\n{}',
     'an upgrade without a key': get('/ws', 'Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n'),
-    'an upgrade of version 8': get('/ws', 'Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 8\r\n' +
-      'Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\n'),
     'a GET of /ws without an upgrade': get('/ws'),
     'a path outside of the files': get('/../../../../etc/passwd'),
     'an escaped path outside of the files': get('/%2e%2e/%2e%2e/%2e%2e/etc/passwd'),
@@ -288,20 +264,7 @@ function isOpenAtNode({ localPort, remotePort }) {
 }
 
 describe('slow and silent clients', { concurrency: true }, () => {
-  it('a connection without a request is closed', async () => {
-    const raw = await Raw.connect(port);
-    await raw.closedByPeer();
-  });
-
-  it('a connection that sends its headers too slowly is closed, although it keeps sending', async () => {
-    const everyMs = 100;
-    const raw = await Raw.connect(port);
-    await raw.write('GET /healthz HTTP/1.1\r\nX-Slow: ');
-    for (let sent = 0; sent < PATIENCE_MS / everyMs && await raw.write('y'); ++sent) await sleep(everyMs);
-    assert.ok(raw.socket.destroyed);
-  });
-
-  it('so is one that sends a long Last-Event-ID too slowly', async () => {
+  it('a connection that sends a long Last-Event-ID too slowly is closed, although it keeps sending', async () => {
     const everyMs = 100;
     const raw = await Raw.connect(port);
     await raw.write(`GET /channels/c/events HTTP/1.1\r\nLast-Event-ID: {${'"a~1":1,'.repeat(2_500)}`);
@@ -336,22 +299,5 @@ describe('slow and silent clients', { concurrency: true }, () => {
     await postStroke('quiet');
     await quiet.strokes(1);
     for (const { socket } of [quiet, slow, deaf]) socket.destroy();
-  });
-
-  it('a client that answers no ping is disconnected after twice the idle time', async () => {
-    // The good client is the older one: without its answers it would be disconnected first.
-    const good = await Raw.webSocket(impatient.nodes[0].port);
-    const begin = performance.now();
-    const dead = await Raw.webSocket(impatient.nodes[0].port);
-    const lifetime = dead.closedByPeer().then(() => performance.now() - begin);
-    for (let pings = 0; pings < 2; ++pings) {
-      const next = await good.nextFrame();
-      assert.equal(next.op, opcode.ping);
-      await good.write(frame(opcode.pong, next.payload));
-    }
-    assert.ok(await lifetime > 1.9 * IDLE_MS);
-    await good.send(ping);
-    assert.equal((await good.nextMessage()).type, 'pong');
-    good.destroy();
   });
 });

@@ -174,7 +174,7 @@ it('a full text refuses insertions with the limit, and takes them again after a 
   const pages = LATEST.map((client) => openPage(client, node, room, { token: owner.token }));
   await Promise.all(pages.map((page) => page.synced()));
   for (const page of pages) page.write(randomBytes(20_000).toString('hex'));
-  for (const page of pages) await until('a refusal', () => page.closes.some(({ code, reason }) => code === 1013 && reason.startsWith('the drawing is full')));
+  for (const page of pages) await until('a refusal', () => page.closes.some(({ code, reason }) => code === 1013 && /^the drawing is full.* \[drawing_full \d+\]$/.test(reason)));
   assert.equal((await change((text) => text.delete(0, text.length))).status, 201);
   await Promise.all(pages.map((page) => page.saved()));
   leave(...pages);

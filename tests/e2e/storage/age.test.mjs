@@ -1,11 +1,11 @@
 // Every kind of reader on a cluster whose channels have 5,000 origins. Only ws1 starts with these strokes: ws2 and ws3 are empty and
-// resync, and ws3 is the latest release until it has done so.
+// resync.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
-import { Editor, InkmeshClient } from '../../../web/client/inkmesh.js';
+import { Editor, InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { Application, arrived } from '../../../web/test/socketio/application.mjs';
-import { change, format4, healthy, inkmeshReleased, installPackages } from '../../compat/released.mjs';
+import { healthy } from '../../compat/released.mjs';
 import { LANGUAGES, Library } from '../back_ends/libraries.mjs';
 import { STROKES, ageStore } from '../support/aged_store.mjs';
 import { startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
@@ -24,7 +24,6 @@ before(async () => {
     prepare: async ({ nodes, settings }) => {
       settings.replicas = 3;
       await ageStore(nodes[0]);
-      nodes[2].program = inkmeshReleased;
     },
   });
   [, node] = cluster.nodes;
@@ -40,11 +39,11 @@ async function command(...args) {
 const afterCursor = (seqs) => `?cursor=${encodeURIComponent(JSON.stringify(seqs))}`;
 const namedBy = (strokes) => strokes.flatMap(({ removes = {} }) => Object.keys(removes)).filter((name) => name.startsWith('server-'));
 
-async function edit(test, library, options) {
-  const client = new library.InkmeshClient({ urls: [node.ws], stay: true, WebSocket });
+async function edit(test, options) {
+  const client = new InkmeshClient({ urls: [node.ws], stay: true, WebSocket });
   test.after(() => client.close());
   await client.ready;
-  const editor = new library.Editor(client, 'drawing_old', options);
+  const editor = new Editor(client, 'drawing_old', options);
   await until('the drawing is complete', () => editor.subscription.complete);
   return editor;
 }
@@ -54,7 +53,6 @@ it('empty nodes resync all strokes and deletions', async () => {
     await until(`${each.id} has everything`, async () => (await each.status()).store.strokes === 4 * STROKES, 180_000, 500);
     assert.equal((await each.get(`/channels/gone-${STROKES - 1}/strokes`)).status, 410);
   }
-  await change(cluster.nodes[2], inkmesh);
   await healthy(node);
 });
 
@@ -82,15 +80,9 @@ for (const language of LANGUAGES) {
   });
 }
 
-it('the library resumes at its cursor', async (test) => {
-  const editor = await edit(test, { InkmeshClient, Editor }, { copy: { cursor, strokes: [] } });
+it('the library resumes at its cursor, and reads the history', async (test) => {
+  const editor = await edit(test, { copy: { cursor, strokes: [] } });
   assert.equal(editor.strokes.length, 0);
-});
-
-it('the library of 0.3.0, which cannot send so long a cursor, loads the drawing again, and reads its history', async (test) => {
-  const { client: home } = await installPackages(format4, cluster.folder);
-  const editor = await edit(test, await import(`${home}/esm/inkmesh.js`), { copy: { cursor, strokes: [] } });
-  assert.equal(editor.strokes.length, STROKES);
   let count = 0;
   for await (const page of editor.client.history('drawing_old')) count += page.length;
   assert.equal(count, STROKES);
@@ -112,7 +104,7 @@ it('the commands read the drawing and the feed', async () => {
 });
 
 it('a drawing is cleared, and later clears do not name its old origins again', async (test) => {
-  const editor = await edit(test, { InkmeshClient, Editor });
+  const editor = await edit(test);
   const clearByCommand = () => command('clear', node.http, 'drawing_old', '--yes');
   for (const clear of [clearByCommand, () => editor.clear(), clearByCommand]) {
     editor.draw('line');

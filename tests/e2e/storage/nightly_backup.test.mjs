@@ -6,7 +6,6 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, copyFile, mkdir, readFile, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { inkmeshReleased } from '../../compat/released.mjs';
 import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
 import { Cluster, inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
@@ -174,28 +173,26 @@ describe('the nightly script', () => {
     assert.deepEqual(await readdir(share), []);
     await failsWith(/repository is missing/);
 
-    // As release 0.5.0 has left it: a repository below the mount point, and no record of the right one.
+    // Somebody has created a repository below the mount point.
     await succeeds('restic', 'init', '--repo', `${share}/inkmesh`);
-    await succeeds('restic', 'snapshots', '--repo', `${share}/inkmesh`);
     assert.match(await nightly(1, onShare), /not the repository that has the earlier generations/);
+    await failsWith(/another repository/);
     await rm(share, { recursive: true });
     await rename(away, share);
-    await rm(path.join(folder, 'repositories'));
-    const [, stray] = /saved a generation[^]*mount that, and repeat[^]*delete (\S+)/.exec(await nightly(1, onShare));
-    await failsWith(/another repository/);
-    await rm(stray, { recursive: true });
   });
 
-  it("adds the operator's password to a repository that 0.5.0 has made with its own, and any machine can then check it", async () => {
+  it("takes the operator's password once it is a key of the repository, and any machine can then check it", async () => {
     const elsewhere = { ...env, FOLDER: path.join(cluster.folder, 'elsewhere'), RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'kept elsewhere' };
     assert.match((await exits(4, ['backup', '--check-generation'], elsewhere)).stderr, /CANNOT BE READ.*password/);
     const kept = (await generations()).length;
     // The operator has moved the folder to a larger disk.
     await rename(latest, `${latest}.moved`);
     await symlink(`${latest}.moved`, latest);
-    assert.match(await nightly(0, { RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'kept elsewhere' }), /RESTIC_PASSWORD DID NOT OPEN/);
+    const passwordFile = path.join(cluster.folder, 'own.password');
+    await writeFile(passwordFile, 'kept elsewhere');
+    await succeeds('restic', 'key', 'add', '--new-password-file', passwordFile);
+    await nightly(0, { RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'kept elsewhere' });
     assert.equal((await generations()).length, kept + 1);
-    assert.match((await statusOf(cluster, 'ok')).notes.join(), /RESTIC_PASSWORD did not open/);
     assert.match(await nightly(1, { RESTIC_PASSWORD_FILE: '', RESTIC_PASSWORD: 'mistyped' }), /does not open the repository/);
     await rm(latest);
     await rename(`${latest}.moved`, latest);
@@ -315,14 +312,13 @@ describe('the command', () => {
     await asUser(0, volume);
   });
 
-  it('reaches the other nodes through a node of the last release', async () => {
-    const [old, current] = cluster.nodes;
-    await old.stop();
-    old.program = inkmeshReleased;
+  it('reaches the other nodes through the node that it calls', async () => {
+    const [called, other] = cluster.nodes;
+    await called.stop();
     await startAll(cluster);
-    const { stderr } = await asAdmin(cluster, 0, 'backup', old.http, folder, '--warn-after', '2h');
+    const { stderr } = await asAdmin(cluster, 0, 'backup', called.http, folder, '--warn-after', '2h');
     assert.doesNotMatch(stderr, /may not know/);
-    for (const node of [old, current]) assert.equal((await node.status()).backup.warn_after_s, 7_200, node.id);
+    for (const node of [called, other]) assert.equal((await node.status()).backup.warn_after_s, 7_200, node.id);
     assert.equal(ofBackups((await statusOf(cluster, 'ok')).notes).length, 1);
   });
 });

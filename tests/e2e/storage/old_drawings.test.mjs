@@ -1,8 +1,7 @@
-// Drawings at rest cost disk alone: real nodes take over a store of the released program, give extra copies away, and rewrite a large store
+// Drawings at rest cost disk alone: real nodes restart on a store of many drawings, give extra copies away, and rewrite a large store
 // while people draw.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { inkmeshReleased } from '../../compat/released.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
@@ -38,29 +37,21 @@ async function hasSecret(node) {
   return (await filesWith(node.dataFolder, [SECRET])).length > 0;
 }
 
-describe('stores of the released program', () => {
+describe('stores of many drawings', () => {
   /** @type {Node} */
   let first;
   /** @type {Client} */
   let author;
 
   before(async () => {
-    cluster = await Cluster.create({ timerScale: 20 });
+    cluster = await Cluster.start({ timerScale: 20 });
     [first] = cluster.nodes;
-    for (const node of cluster.nodes) {
-      node.program = inkmeshReleased;
-      node.start();
-    }
-    await cluster.ready();
     author = new Client({ urls: [first.ws], name: 'author' });
     await Promise.all(Array.from({ length: DRAWINGS }, (_, i) => author.publish(`drawing_${i}`, { i })));
     await deleteChannel(first, 'drawing_0');
     cluster.settings.storage.extra_copies_minutes = 1;
     await cluster.writeConfig();
-    for (const node of cluster.nodes) {
-      node.program = undefined;
-      await restart(node);
-    }
+    for (const node of cluster.nodes) await restart(node);
   });
   after(() => cluster?.stop());
 

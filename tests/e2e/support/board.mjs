@@ -10,7 +10,7 @@ const OWN = ['version', 'versionNonce', 'updated', 'index', 'lastCommittedPoint'
 const POLL_MS = 60;
 /** Painted pixels for each one of the layout. Few are enough for tests that look at no picture. */
 const PIXELS = 0.25;
-/** Longer than the binding waits before it stores a change, and before it reports its state (web/excalidraw/binding.js). */
+/** Longer than the binding waits before it stores a change, and before it reports its state (web/packages/excalidraw/binding.js). */
 const BINDING_TIMERS_MS = [130, 40];
 
 /** An element as the editor makes it: a rectangle, unless `properties` say otherwise. */

@@ -36,9 +36,9 @@ export class App {
       loader: { '.woff2': 'file' },
       nodePaths: [path.join(web, 'node_modules')],
       alias: {
-        'inkmesh-excalidraw': path.join(web, 'excalidraw/index.js'),
-        'inkmesh-client/encrypted': path.join(web, 'encrypted/index.js'),
-        'inkmesh-client': path.join(web, 'client/inkmesh.js'),
+        'inkmesh-excalidraw': path.join(web, 'packages/excalidraw/index.js'),
+        'inkmesh-client/encrypted': path.join(web, 'packages/encrypted/index.js'),
+        'inkmesh-client': path.join(web, 'packages/client/inkmesh.js'),
       },
     });
     app.server = http.createServer((request, response) => app.answer(request, response));

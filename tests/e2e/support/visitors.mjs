@@ -1,6 +1,6 @@
 // People behind a load balancer: nine draw with the shipped client library, and others open pages. They note how long each waited.
 import WebSocket from 'ws';
-import { InkmeshClient } from '../../../web/client/inkmesh.js';
+import { InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { sleep, until } from './process.mjs';
 
 const PEOPLE = 9;

@@ -138,6 +138,41 @@ it('the page fits a phone, and its text can be downloaded', async () => {
   await phone.close();
 });
 
+// With an input method, as for Japanese, Enter chooses a word. It must not also finish the field or start a line.
+it('title, name and text take two composed words in a row', async (test) => {
+  const [page, other] = await Promise.all([0, 1].map(async () => {
+    const opened = await (await browser.newContext({ deviceScaleFactor: 0.25 })).newPage();
+    await opened.goto(`${cluster.urls[0]}/text?room=words`);
+    await saved(opened);
+    return opened;
+  }));
+  test.after(() => Promise.all([page, other].map((opened) => opened.context().close())));
+  const input = await page.context().newCDPSession(page);
+  const enter = () => input.send('Input.dispatchKeyEvent', { type: 'rawKeyDown', key: 'Enter', windowsVirtualKeyCode: 229 });
+  const compose = async (selector, { asSafari }) => {
+    await page.locator(selector).fill('');
+    for (const [text, word] of [['やま', '山'], ['た', '田']]) {
+      await input.send('Input.imeSetComposition', { text, selectionStart: text.length, selectionEnd: text.length });
+      await enter();
+      await input.send('Input.insertText', { text: word });
+      if (asSafari) await enter(); // Safari sends the key after the composition has ended
+    }
+  };
+
+  await compose('.tiptap', { asSafari: false }); // the editor recognises Safari itself
+  await other.locator('.tiptap p', { hasText: '山田' }).waitFor();
+  assert.equal(await other.locator('.tiptap p').count(), 1);
+
+  await compose('#title', { asSafari: true });
+  await page.keyboard.press('Enter');
+  await other.waitForFunction(() => document.title === '山田 · inkmesh');
+
+  await page.locator('#avatars').click();
+  await compose('#name', { asSafari: true });
+  await page.keyboard.press('Enter');
+  await other.locator('#list bdi', { hasText: '山田' }).waitFor({ state: 'attached' });
+});
+
 it('says saved only when two nodes have the edit, and an edit without any node survives a reload', async () => {
   const ann = await TextWindow.open(0, 'safe', 'Ann');
   const mark = (text) => ann.page.locator('.mark', { hasText: text }).waitFor();

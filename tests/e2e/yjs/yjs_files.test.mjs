@@ -171,7 +171,7 @@ async function refusingProxy(context, refusal) {
 
 /** How each kind of server refuses a body of over 100,000 bytes, and what helps if a single value is that large. */
 const BODY_LIMITS = {
-  node: { refusal: '{"message":"the body is over limits.document_message (100000)"}', advice: /cut\. Raise limits.document_message\n$/ },
+  node: { refusal: '{"problem":"body_too_large","message":"the body is over limits.document_message (100000)"}', advice: /cut\. Raise limits.document_message\n$/ },
   proxy: { refusal: '<html>Too large</html>', advice: /cut\. Raise the body limit of the proxy/ },
 };
 

@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
-import { documentsClosed, mostOf } from '../support/yjs_scenes.mjs';
+import { documentsClosed, longText, mostOf, typedEdits } from '../support/yjs_scenes.mjs';
 
 let cluster;
 before(async () => {
@@ -48,4 +48,13 @@ it('a document of some megabytes is merged and opened, too', async () => {
     assert.ok(image.length === 500_000 && image.every((byte) => byte === i));
   }
   late.leave();
+});
+
+// bench/goals/long_text.mjs measures how soon a longer text opens.
+it('a long session stays small, and after a restart a person gets only what is new', async (test) => {
+  // The sizes of whole stores are checked, so these have no other document.
+  const empty = await Cluster.start({ nodes: 2, timerScale: 5, settings: { limits: { publish_per_s: 100_000 } } });
+  test.after(() => empty.stop());
+  const { bytesForTenLetters } = await longText(empty, typedEdits(5_000));
+  assert.ok(bytesForTenLetters < 300, `${bytesForTenLetters} bytes`);
 });

@@ -116,7 +116,7 @@ describe('tokens of Yjs clients', () => {
       ['a wrong', () => 'wrong', /token/i],
       ['no', () => undefined, /token/i],
       ['a function that fails to fetch its', () => () => Promise.reject(new Error('offline')), /offline/],
-      ["another room's", () => issuer.token({}, { rooms: { other: 'write' } }), /may not read/],
+      ["another room's", () => issuer.token({}, { rooms: { other: 'write' } }), /may not read.* \[right_missing\]$/],
     ]) {
       itWith(HOCUSPOCUS, `a page that starts with ${kind} token gets the whole document with the next one`, async (client) => {
         const room = `${kind} ${client}`;

@@ -2,30 +2,22 @@
 import assert from 'node:assert/strict';
 import { chmod, chown, mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { keptRelease, latest } from '../../compat/released.mjs';
+import { latest } from '../../compat/released.mjs';
 import { inkmesh, projectRoot } from '../../e2e/support/cluster.mjs';
 import { Child, run } from '../../e2e/support/process.mjs';
 
 const ENTRYPOINT = '/usr/bin/inkmesh';
-/** The tags that stand for releases in tests/compat. Any other one is the program under test. */
+/** The tag that stands for the last release. Any other one is the program under test. */
 export const RELEASED_TAG = 'released';
-export const KEPT_TAG = 'released-0.4.0';
 
-/** The program behind a tag, without the script that starts a kept one, and the environment in which it finds its libraries. */
-function programOf(tag) {
-  if (tag !== KEPT_TAG) return { program: tag === RELEASED_TAG ? latest.program : inkmesh, env: {} };
-  const { home } = keptRelease('0.4.0');
-  return { program: `${home}/usr/libexec/inkmesh`, env: { LD_LIBRARY_PATH: `${home}/usr/lib/x86_64-linux-gnu` } };
-}
-
-/** Builds the files of deploy/Containerfile. Returns {root, env}. */
+/** Builds the files of deploy/Containerfile. Returns their root. */
 async function buildImage(folder, tag) {
-  const { program, env } = programOf(tag);
-  const { code, stderr } = await run(path.join(projectRoot, 'deploy/container-files'), [program, folder], { env });
+  const program = tag === RELEASED_TAG ? latest.program : inkmesh;
+  const { code, stderr } = await run(path.join(projectRoot, 'deploy/container-files'), [program, folder]);
   assert.equal(code, 0, stderr);
   const root = path.join(folder, 'root');
   await writeFile(path.join(root, 'etc/resolv.conf'), '');
-  return { root, env };
+  return root;
 }
 
 export class Containers {
@@ -37,7 +29,7 @@ export class Containers {
   }
 
   #image(name) {
-    const tag = [RELEASED_TAG, KEPT_TAG].find((each) => name.endsWith(`:${each}`));
+    const tag = name.endsWith(`:${RELEASED_TAG}`) ? RELEASED_TAG : undefined;
     const folder = path.join(this.lab.folder, tag ? `${tag}-image` : 'image');
     if (!this.#images.has(folder)) this.#images.set(folder, buildImage(folder, tag));
     return this.#images.get(folder);
@@ -91,8 +83,8 @@ export class Containers {
   /** Prepares a pod on a server. Returns a function that starts its container, or with arguments does `kubectl exec`. */
   async prepare(server, podName, spec) {
     const [container] = spec.containers;
-    const image = await this.#image(container.image);
-    const env = { ...image.env };
+    const root = await this.#image(container.image);
+    const env = {};
     for (const { name, value, valueFrom } of container.env ?? []) {
       if (valueFrom) assert.equal(valueFrom.fieldRef.fieldPath, 'metadata.name');
       env[name] = value ?? podName;
@@ -101,8 +93,8 @@ export class Containers {
     const { runAsUser, runAsGroup, fsGroup = runAsGroup } = spec.securityContext;
     // A change of the user clears the signal at the parent's death, so setpriv comes before chroot.
     const script = [
-      ...(await this.#mounts(spec, image.root)),
-      `cd '${image.root}'`,
+      ...(await this.#mounts(spec, root)),
+      `cd '${root}'`,
       `exec setpriv --reuid ${runAsUser} --regid ${runAsGroup} --groups ${fsGroup} --pdeathsig KILL ` +
         `--inh-caps +sys_chroot --ambient-caps +sys_chroot chroot . ${ENTRYPOINT} "$@"`,
     ].join('\n');

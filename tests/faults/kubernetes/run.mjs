@@ -14,7 +14,7 @@ import { Feed } from '../workloads/feed.mjs';
 import { Notes } from '../workloads/notes.mjs';
 import { Removals } from '../workloads/removals.mjs';
 import { Revocations } from '../workloads/revocations.mjs';
-import { KEPT_TAG, RELEASED_TAG } from './containers.mjs';
+import { RELEASED_TAG } from './containers.mjs';
 import { Manifests } from './manifests.mjs';
 import { JOBS, StatefulSet } from './stateful_set.mjs';
 import { STEPS } from './steps.mjs';
@@ -35,8 +35,6 @@ export class KubernetesRun extends Run {
 
   #lagOf(pod, server) {
     if (!this.namesLag) return 0;
-    // The release gets the case that it is known to fail.
-    if (this.mistake.isReleased) return this.lagMs;
     const key = `${pod} ${server}`;
     const pair = this.ids.indexOf(pod) * 100 + this.ids.indexOf(server);
     if (!this.#lags.has(key)) this.#lags.set(key, new Random(this.seed * 10_000 + pair));
@@ -56,8 +54,7 @@ export class KubernetesRun extends Run {
     const manifests = await Manifests.copyTo(this.lab.folder);
     this.manifests = manifests;
     if (this.mistake.without) await manifests.edit('inkmesh.yaml', this.mistake.without, '');
-    if (this.mistake.isReleased) await this.setImageTag(KEPT_TAG);
-    else if (this.steps.includes('upgrade')) await this.setImageTag(RELEASED_TAG);
+    if (this.steps.includes('upgrade')) await this.setImageTag(RELEASED_TAG);
     await manifests.edit('cluster.template', /https:\/\/draw\.example\.org/, `http://${this.lab.outside}:8081`);
     await manifests.configure();
     await manifests.applyFile('inkmesh.yaml');

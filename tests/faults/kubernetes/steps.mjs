@@ -121,5 +121,4 @@ export const MISTAKES = {
   ready_names: { without: /^ *publishNotReadyAddresses: .*\n/m, finds: /the rollout ends.*not reached yet/ },
   file_mode: { without: /^ *defaultMode: .*\n/m, finds: /can read this secret/ },
   no_group: { without: /^ *fsGroup: .*\n/m, finds: /may not read it|Permission denied/ },
-  released: { isReleased: true, finds: /cannot acknowledge together/ },
 };

@@ -15,9 +15,7 @@ async function history(host, channel) {
 /** The same from a long poll that does not wait. Its `deleted` event counts as status 410. */
 export async function poll(host, channel) {
   const { status, text } = await host.call(`/channels/${channel}/events?once=1&wait=0`);
-  // Nodes of 0.5.0 send an empty line after `retry`.
-  const events = Buffer.from(text.replace(/^(retry: \d+\n)\n/m, '$1'));
-  const messages = status === 200 ? new EventParser().push(events).map(({ message }) => message) : [];
+  const messages = status === 200 ? new EventParser().push(Buffer.from(text)).map(({ message }) => message) : [];
   const strokes = messages.flatMap(entriesOf);
   const isDeleted = messages.some(({ type, code }) => type === 'deleted' || code === 'deleted');
   const complete = messages.some((message) => message.type === 'live' && message.complete);

@@ -4,7 +4,6 @@
 import { once } from 'node:events';
 import { readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { inkmesh } from '../../e2e/support/cluster.mjs';
 import { sleep } from '../../e2e/support/process.mjs';
 import { EventSource } from '../../e2e/support/stock_clients.mjs';
 import { eventually } from '../operator.mjs';
@@ -24,7 +23,6 @@ export class Readers extends Workload {
   /** Those of the drawings. */
   #channels = [];
   #ofDrawings = [];
-  #hasLibraries = false;
   /** {reader, ban} */
   #witnesses = [];
 
@@ -39,7 +37,7 @@ export class Readers extends Workload {
     this.#channels = [...new Set(this.world.drawers.flatMap((drawer) => (drawer.drawing ? drawer.channels : [])))];
     // When the key that signs tokens changes, readers find that out by themselves.
     this.world.clients.push({ cut() {}, end: () => this.#all.forEach((reader) => reader.end()) });
-    this.#startLibraries();
+    this.#followDrawings(LIBRARY_KINDS.filter(({ client }) => client !== 'httpx' || this.httpx));
     this.#followDrawings(KINDS);
     void this.every(1_000, () => this.#all.forEach((reader) => reader.redirect()));
   }
@@ -55,13 +53,6 @@ export class Readers extends Workload {
         this.#ofDrawings.push(reader);
       }
     }
-  }
-
-  /** The libraries begin once all nodes are upgraded, because they do not work with 0.5.0. */
-  #startLibraries() {
-    if (this.#hasLibraries || this.world.members.some(({ program }) => program !== inkmesh)) return;
-    this.#hasLibraries = true;
-    this.#followDrawings(LIBRARY_KINDS.filter(({ client }) => client !== 'httpx' || this.httpx));
   }
 
   #open({ client, polls }, options) {
@@ -111,7 +102,6 @@ export class Readers extends Workload {
     const { checker, world } = this;
     const beganMs = world.journal.nowMs;
     const asked = checker.tick();
-    this.#startLibraries();
     await this.expect(this.#ofDrawings, 'has all acknowledged strokes', ({ channel, position, connections }) => {
       const lacks = ([origin, seq]) => (position[origin] ?? 0) < seq;
       const missing = Object.entries(checker.ackedSoFar(channel, asked)).find(lacks);

@@ -1,12 +1,12 @@
 // Nodes that share a machine or a zone are lost together, and take no acknowledged stroke with them.
 import assert from 'node:assert/strict';
 import { afterEach, it } from 'node:test';
-import { inkmeshReleased } from '../../compat/released.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, sleep, until } from '../support/process.mjs';
 import { logged, withoutProblems } from '../support/waits.mjs';
+import { ROUND_TRIP_MS, startZones, workInOneZone, writeText } from '../support/zones.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 
@@ -81,25 +81,39 @@ it('inkmesh check says whether acknowledgements wait for another zone', async ()
   }
 });
 
-it('strokes of the release before get a copy on a second machine', async () => {
-  cluster = await Cluster.create({ nodes: 4 });
-  for (const node of cluster.nodes) {
-    node.program = inkmeshReleased;
-    node.start();
-  }
-  await cluster.ready();
+it('stored strokes get a copy on a second machine when the cluster file names machines', async () => {
+  cluster = await Cluster.start({ nodes: 4 });
   await withoutProblems(cluster.nodes);
   const checker = new Checker();
   await draw(cluster.nodes[0], checker);
-  for (const node of cluster.nodes) {
-    await node.stop();
-    node.program = inkmesh;
-    node.start();
-    await cluster.ready();
-  }
   await place((machine) => ({ machine }));
   for (const node of cluster.nodes) node.reload();
   for (const node of cluster.nodes) await logged(node, /the new node list is in force/);
   await withoutProblems(cluster.nodes);
   await burn(checker);
+});
+
+// Two zones with a round trip of 80 ms and lost packets between them: people of one zone do not need the other one, unless
+// `ack_zones` says so. bench/goals/distant_zones.mjs measures their waits.
+it('people of one zone draw, open and undo, also while the other zone does not answer', async () => {
+  cluster = await startZones({ distant: true });
+  const checker = new Checker();
+  for (const name of ['a', 'b', 'c', 'd']) await writeText(cluster, name);
+  await workInOneZone(cluster, ['a', 'b'], checker);
+  const links = cluster.between(cluster.nodes.slice(0, 2));
+  for (const relay of links) relay.stall();
+  await workInOneZone(cluster, ['c', 'd'], checker);
+  for (const relay of links) relay.heal();
+  await checker.finish(cluster.nodes);
+});
+
+it('with ack_zones: 2, an acknowledgement takes a round trip to the other zone', async () => {
+  cluster = await startZones({ distant: true, settings: { ack_zones: 2 } });
+  const checker = new Checker();
+  const names = ['a', 'b', 'c'];
+  for (const name of names) await writeText(cluster, name);
+  const { draw, undo } = await workInOneZone(cluster, names, checker);
+  // A timer of Node.js may come a little early.
+  for (const ms of [...draw, ...undo]) assert.ok(ms >= ROUND_TRIP_MS * 0.9, `${ms} ms`);
+  await checker.finish(cluster.nodes);
 });
