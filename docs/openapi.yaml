@@ -925,7 +925,7 @@ paths:
       operationId: readStatus
       tags: [operations]
       summary: Read a node's status, and the addresses of all nodes
-      description: Without `admin` on `*`, the answer has only `node`, `epoch` and `nodes`.
+      description: Without `admin` on `*`, the answer has only `node`, `epoch`, `cluster_id` and `nodes`.
       parameters:
         - name: node
           in: query
@@ -1497,7 +1497,8 @@ components:
         problem:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
-          examples: [admin_address, listing_restricted, body_too_large, until_missing]
+          examples: [admin_address, listing_restricted, body_too_large, until_missing, origin_refused, token_required, token_expired, token_revoked,
+            token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"
           description: How long to wait before the next try.
@@ -1519,6 +1520,9 @@ components:
         data: {description: Any JSON value of up to 64 KiB and 64 levels. Readers get it byte for byte.}
         removes: {$ref: "#/components/schemas/Removes"}
         retry: {type: boolean, description: The stroke may have been sent before.}
+        replace:
+          type: boolean
+          description: The stroke is a version of the shape that it removes, so of concurrent replacements only the last is shown. By default true without `op`.
     NewSignal:
       type: object
       required: [data]
@@ -1857,11 +1861,12 @@ components:
     Status:
       type: object
       description: The main fields. The others are for `inkmesh status` and the page `/mesh`.
-      required: [node, epoch, nodes]
+      required: [node, epoch, cluster_id, nodes]
       additionalProperties: true
       properties:
         node: {type: string}
         epoch: {type: string, description: Changes with each start of the node.}
+        cluster_id: {type: string, description: Random. Empty until all nodes of a new cluster have met.}
         nodes:
           type: array
           items:

@@ -10,7 +10,7 @@ from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[1]
 INDEX = ROOT / 'docs/README.md'
-ASSETS = {'assets/icon.svg': 'web/board/icon.svg', 'assets/manual.css': 'docs_site/manual.css'}
+ASSETS = {'assets/icon.svg': 'web/pages/board/icon.svg', 'assets/manual.css': 'docs_site/manual.css'}
 
 ENTRY = re.compile(r'^(#{2,3}) (.*)|^- \[([^]]+)\]\(([^)]+)\)', re.M)
 CODE_OR_LINK = re.compile(r'(?s:^ *```.*?^ *```)|`[^`\n]*`|(!?)\[((?:[^][`]|`[^`]*`)*)\]\(([^)\s]+)\)', re.M)

@@ -113,7 +113,8 @@ async def follow(ws):
                     return                  # reconnect, which sends the outbox again
                 if message["code"] == "deleted":
                     sys.exit("the drawing was deleted")
-                outbox.pop(message.get("id"), None)
+                if message.get("id") in outbox:
+                    print("not sent", outbox.pop(message["id"]), file=sys.stderr)
             elif kind == "goaway":
                 return
     finally:
@@ -129,4 +130,8 @@ async def main():
             print("lost", url, lost, file=sys.stderr)
             await asyncio.sleep(0.2)
 
-asyncio.run(main())
+try:
+    asyncio.run(main())
+finally:
+    for message in outbox.values():
+        print("perhaps not sent", message, file=sys.stderr)

@@ -7,9 +7,8 @@ Run it in a folder where `npm install htmx.org@2 htmx-ext-sse` has put its packa
 import html
 import json
 import os
+import re
 import sys
-import time
-import uuid
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -25,24 +24,18 @@ FILES = {
 }
 
 
-def publish(text: str) -> bool:
-    """Publishes a message as HTML. Returns False if the cluster refuses it, or is unavailable for a minute."""
-    key = uuid.uuid4().hex
+def publish(text: str, key: str) -> bool:
+    """Publishes a message as HTML, once for each key. Returns False if the cluster refuses it or does not answer."""
     # html.escape() keeps the text from becoming markup. With an id and hx-preserve, a page shows a repeated message once.
     item = f'<li id="m{key}" hx-preserve>{html.escape(text)}</li>'
     request = Request(f"{CLUSTER}/channels/html_chat/strokes", json.dumps({"data": item}).encode(),
                       {"Authorization": f"Bearer {TOKEN}", "Idempotency-Key": key})
-    deadline = time.monotonic() + 60
-    while time.monotonic() < deadline:
-        try:
-            with urlopen(request, timeout=12):
-                return True
-        except (OSError, HTTPException) as error:
-            print(error, file=sys.stderr)
-            if getattr(error, "code", 503) not in (429, 502, 503, 504):
-                break
-        time.sleep(0.5)
-    return False
+    try:
+        with urlopen(request, timeout=12):
+            return True
+    except (OSError, HTTPException) as error:
+        print(error, file=sys.stderr)
+        return False
 
 
 class Chat(BaseHTTPRequestHandler):
@@ -57,14 +50,14 @@ class Chat(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         length = self.headers.get("Content-Length", "")
-        if not length.isdecimal() or int(length) > 20_000:
+        if not length.isdecimal() or int(length) > 30_000:
             return self.send_error(413)
         form = parse_qs(self.rfile.read(int(length)).decode(errors="replace"))
-        if self.path != "/" or "text" not in form:
+        text, key = form.get("text", [""])[0], form.get("key", [""])[0]
+        if self.path != "/" or not text or not re.fullmatch("[0-9a-f-]{36}", key):  # the key becomes part of the HTML
             return self.send_error(400)
-        if not publish(form["text"][0]):
-            return self.send_error(503)  # htmx leaves the text in the form
-        self.do_GET()  # htmx takes the empty form from the page
+        self.send_response(200 if publish(text, key) else 503)  # after 503, the page posts the message again
+        self.end_headers()
 
 
 ThreadingHTTPServer(("127.0.0.1", PORT), Chat).serve_forever()

@@ -2,7 +2,7 @@
 // each method is one statement, and transaction() is BEGIN, a lock, and COMMIT or ROLLBACK.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
-/** @typedef {import('../../web/server/index.js').Row} Row */
+/** @typedef {import('../../web/packages/server/index.js').Row} Row */
 
 export class JsonStore {
   #file;
@@ -24,7 +24,7 @@ export class JsonStore {
     return existsSync(this.#file) ? JSON.parse(readFileSync(this.#file, 'utf8')) : { rows: {}, copies: {} };
   }
 
-  /** @type {import('../../web/server/index.js').Store['transaction']} */
+  /** @type {import('../../web/packages/server/index.js').Store['transaction']} */
   transaction(body) {
     const result = this.#last.then(async () => {
       const tables = this.read();

@@ -8,7 +8,11 @@ export function useDrawing(channel, options) {
   const [{ drawing }, show] = useState({});
   useEffect(() => {
     const opened = open(channel, options);
-    opened.then((fresh) => fresh.on('changed', () => show({ drawing: fresh })));
+    opened.then((fresh) => {
+      const render = () => show({ drawing: fresh });
+      fresh.on('changed', render);
+      for (const source of [fresh.client, fresh.subscription]) source.on('state', render);
+    });
     return () => opened.then(({ client }) => client.close());
   }, [channel]);
   return drawing;
@@ -17,6 +21,8 @@ export function useDrawing(channel, options) {
 /** Each click adds a dot, for everybody. A click on a dot erases it. */
 export function Dots({ channel, discover }) {
   const drawing = useDrawing(channel, { discover });
+  if (drawing?.client.state.phase === 'refused' || drawing?.subscription.state === 'refused')
+    return <p role="alert">You have no access to this drawing.</p>;
   const strokes = drawing ? [...drawing.strokes, ...drawing.waiting] : [];
   return (
     <svg width="800" height="600" onClick={({ nativeEvent: at }) => drawing?.draw({ x: at.offsetX, y: at.offsetY })}>
