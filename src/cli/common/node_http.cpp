@@ -134,10 +134,9 @@ std::string login_header(const NodeUrl& url) {
 }
 
 void throw_explained(const http_client::Failure& failure, const NodeUrl& url) {
-  using Cause = http_client::Failure::Cause;
-  if (failure.cause() != Cause::certificate_expired && failure.cause() != Cause::certificate_not_yet_valid)
-    throw failure;
-  throw CertificateOutOfDate(format_address(url.address), failure.cause() == Cause::certificate_expired);
+  const bool expired = failure.cause() == http_client::Failure::Cause::certificate_expired;
+  if (!expired && failure.cause() != http_client::Failure::Cause::certificate_not_yet_valid) throw failure;
+  throw CertificateOutOfDate(format_address(url.address), expired);
 }
 
 }  // namespace inkmesh::cli

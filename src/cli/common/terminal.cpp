@@ -117,10 +117,10 @@ void Console::warn(const std::string& text) {
 }
 
 void Console::show(double done, const std::string& text) {
-  constexpr auto kPause = std::chrono::milliseconds(100);
+  constexpr auto kBetweenFrames = std::chrono::milliseconds(100);
   constexpr std::size_t kWidth = 30;
   const auto now = std::chrono::steady_clock::now();
-  if (quiet_ || !terminal_ || (drawn_ && now - shown_ < kPause)) return;
+  if (quiet_ || !terminal_ || (drawn_ && now - shown_ < kBetweenFrames)) return;
   shown_ = now;
   drawn_ = true;
   std::string line;
