@@ -7,13 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/hex.h"
 #include "base/utf8.h"
 
 namespace inkmesh {
 
 /// Appends `text` as a JSON string, with its quotes. A byte that is not UTF-8 becomes '?'.
 inline void append_json_string(std::string& out, std::string_view text) {
-  constexpr std::string_view kHex = "0123456789abcdef";
   const char* const end = text.data() + text.size();
   out += '"';
   for (const char* at = text.data(); at != end; ++at) {
@@ -22,9 +22,7 @@ inline void append_json_string(std::string& out, std::string_view text) {
       out += '\\';
       out += *at;
     } else if (byte < 0x20 || byte == 0x7f) {
-      out += "\\u00";
-      out += kHex[byte >> 4U];
-      out += kHex[byte & 15U];
+      out += "\\u" + hex_of(byte, 4);
     } else if (byte < 0x80) {
       out += *at;
     } else if (const std::size_t length = utf8_multibyte(at, end); length > 0) {

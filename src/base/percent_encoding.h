@@ -1,9 +1,13 @@
 // Percent-encoding, as in addresses: `%2F` is a slash.
 #pragma once
 
+#include <cctype>
+#include <charconv>
 #include <cstddef>
 #include <string>
 #include <string_view>
+
+#include "base/hex.h"
 
 namespace inkmesh {
 
@@ -11,10 +15,12 @@ namespace inkmesh {
 inline bool append_percent_decoded(std::string& out, std::string_view text) {
   bool is_valid = true;
   for (std::size_t at = 0; at < text.size(); ++at) {
-    const std::string digits(text.substr(at + 1, 2));
-    const bool is_byte = digits.size() == 2 && digits.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
+    const std::string_view digits = text.substr(at + 1, 2);
+    unsigned char byte = 0;
+    const bool is_byte =
+        std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr - digits.data() == 2;
     if (text[at] == '%' && is_byte) {
-      out += static_cast<char>(std::stoi(digits, nullptr, 16));
+      out += static_cast<char>(byte);
       at += 2;
     } else {
       out += text[at];
@@ -26,7 +32,6 @@ inline bool append_percent_decoded(std::string& out, std::string_view text) {
 
 /// The text for a part of an address: every byte but `A-Z a-z 0-9 _ . -` is encoded.
 inline std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   constexpr std::string_view marks = "_.-";
   std::string out;
   for (const char c : text) {
@@ -35,10 +40,9 @@ inline std::string percent_encoded(std::string_view text) {
       out += c;
       continue;
     }
-    const auto byte = static_cast<unsigned char>(c);
     out += '%';
-    out += digits[byte >> 4U];
-    out += digits[byte & 15U];
+    for (const char digit : hex_of(static_cast<unsigned char>(c), 2))
+      out += static_cast<char>(std::toupper(digit));
   }
   return out;
 }
