@@ -1,5 +1,5 @@
 // The ordinary mistakes of operators lose no stroke: a copied cluster file, a shorter file with a restart, a retired server that boots, a reused
-// address, and the store of another cluster. The simulator has many more of their kinds (tests/sim/members_test.cpp).
+// address, a replaced machine, and the store of another cluster. The simulator has many more of their kinds (tests/sim/members_test.cpp).
 import assert from 'node:assert/strict';
 import { cp, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -8,9 +8,11 @@ import { buildShim } from '../../faults/host.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
-import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { Cluster, httpGet, inkmesh, Node } from '../support/cluster.mjs';
 import * as merges from '../support/merges.mjs';
-import { run, until } from '../support/process.mjs';
+import { freePorts, run, until } from '../support/process.mjs';
+import { ask, send } from '../support/revocations.mjs';
+import { Issuer } from '../support/tokens.mjs';
 import { completeHistory, deleteChannel, eventually, logged, reloadAll, withoutProblems } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 40 }, (_, i) => `drawing_${i}`);
@@ -26,8 +28,8 @@ async function assertStrokes(node, count) {
 }
 
 /** Waits until `inkmesh status` is content, and returns what it prints. */
-async function healthy(node) {
-  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55']);
+async function healthy(node, ...options) {
+  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55', ...options]);
   assert.equal(code, 0, stdout);
   return stdout;
 }
@@ -277,4 +279,101 @@ it('lets a removed node return although the node that told it is lost, and no ot
   await merges.asAdmin(cluster, 0, 'give-up', returning.http, 'ws2', '--yes');
   await becomesHealthy(returning);
   assert.deepEqual(await merges.dataIn(emptied, CHANNELS[0]), ['kept']);
+});
+
+describe('a node that was down while it was removed, in a cluster with node keys and tokens', () => {
+  const HISTORY = '/channels/drawing_old/strokes';
+  let cluster, admin, staying, retired, oldFile, oldDisk;
+
+  before(async () => {
+    cluster = await Cluster.create();
+    [staying, retired] = [cluster.nodes.slice(0, 2), cluster.nodes[2]];
+    const issuer = await Issuer.create(cluster.folder);
+    admin = issuer.token({ '*': 'admin' });
+    cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{"drawing_*": read}' };
+    await cluster.writeConfig();
+    oldFile = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'old.yaml'));
+    for (const node of cluster.nodes) node.start();
+    await healthy(staying[0], '--token', admin);
+    assert.equal((await ask(retired, HISTORY, admin, { client: 'ann', op: 1, data: 'x' })).status, 201);
+    await retired.stop();
+    oldDisk = `${retired.dataFolder}.old`;
+    await cp(retired.dataFolder, oldDisk, { recursive: true });
+    await cluster.writeList(staying);
+    await reloadAll(staying);
+    await healthy(staying[0], '--token', admin);
+  });
+  after(() => cluster?.stop());
+
+  async function assertServesNobody(file, reason) {
+    retired.configFile = file;
+    retired.start();
+    await until(`its status says ${reason}`, async () => {
+      const { code, stdout } = await run(inkmesh, ['status', retired.http, '--token', admin, '--one', '--check']);
+      return code === 4 && reason.test(stdout);
+    });
+    await until('it is not ready', async () => (await httpGet(`${retired.http}/readyz`)).status === 503);
+    assert.equal((await httpGet(`${retired.http}${HISTORY}`)).status, 503);
+    assert.equal((await send(retired, HISTORY, admin, { client: 'ann', op: 2, data: 'x' })).status, 503);
+    assert.equal((await send(retired, '/changes', admin)).status, 503);
+    await healthy(staying[0], '--token', admin);
+    // The next case begins without the notice.
+    await retired.kill();
+    await retired.removeData();
+    await cp(oldDisk, retired.dataFolder, { recursive: true });
+  }
+
+  it('is told so with the old file', () => assertServesNobody(oldFile, /ws3 was removed from the cluster/));
+
+  it('is told so with the new file, after the others have restarted', async () => {
+    await restart(staying);
+    await assertServesNobody(cluster.configFile, /ws3 was removed from the cluster/);
+  });
+
+  it('serves nobody although the others have new disks, and never knew its key', async () => {
+    for (const node of staying) {
+      await node.stop();
+      await node.removeData();
+      node.start();
+      await healthy(staying[0], '--token', admin);
+    }
+    await assertServesNobody(oldFile, /do not list this node's key/);
+  });
+});
+
+it('a machine with other addresses and an empty disk gets the strokes of the one it replaces, while people draw', async (t) => {
+  const cluster = await Cluster.start({ settings: { replicas: 2, ack: 2 } });
+  t.after(() => cluster.stop());
+  const [first, old, third] = cluster.nodes;
+  await draw(old);
+  await old.stop();
+  await old.removeData();
+  await draw(first);
+
+  const [client, gossip, mesh] = await freePorts(3);
+  const replacement = new Node(cluster, old.id, client);
+  replacement.gossipPort = gossip;
+  replacement.meshPort = mesh;
+  cluster.nodes[1] = replacement;
+  cluster.configFile = path.join(cluster.folder, 'next.yaml');
+  await cluster.writeConfig();
+  replacement.start();
+  await replacement.ready();
+  for (const node of [first, third]) {
+    await node.stop();
+    // The third node does not know the new address yet: acknowledgements wait until the first one is back.
+    const drawing = draw(node === first ? third : first);
+    node.start();
+    await node.ready();
+    await drawing;
+    await draw(replacement);
+  }
+
+  await until('the new machine has everything', async () => {
+    const statuses = await Promise.all(cluster.nodes.map((node) => node.status()));
+    return statuses.every((status) => !status.needs_resync && !status.cluster_files_differ && status.ready
+      && status.peers.every((peer) => peer.state === 'up' && peer.lag_strokes === 0));
+  });
+  for (const node of cluster.nodes) await assertStrokes(node, 6);
+  assert.ok((await replacement.status()).store.strokes > 0);
 });

@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
 import { Splitter } from '../support/splitter.mjs';
+import { requireTokens } from '../support/tokens.mjs';
 import { Wire } from '../support/wire.mjs';
 import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { completeHistory, nameMissingFiles, stallingLine } from './scenarios.mjs';
@@ -326,5 +327,39 @@ describe('delete', () => {
     const yes = await answered('y', 'delete', cluster.nodes[0].http, channel, '--export', file);
     assert.equal(yes.code, 0, yes.stdout);
     assert.equal((await readFile(file, 'utf8')).trimEnd().split('\n').length, 5);
+  });
+});
+
+// A command that has read only a part of a drawing must not claim anything about all of it, even with --quiet.
+describe('while a node that may have acknowledged strokes is down', { concurrency: true }, () => {
+  let pair;
+
+  async function expectOf([command, ...args], expectedCode, message) {
+    const env = { INKMESH_TOKEN: pair.adminToken };
+    const all = [command, '--quiet', pair.nodes[0].http, ...args];
+    const { code, stderr } = await run(inkmesh, all, { cwd: pair.folder, env });
+    assert.match(stderr, message);
+    assert.equal(code, expectedCode, stderr);
+  }
+
+  before(async () => {
+    pair = await Cluster.start({ nodes: 2, settings: { ack: 1 }, prepare: requireTokens });
+    await writeFile(path.join(pair.folder, 'strokes.jsonl'), '{"n":1}\n');
+    await expectOf(['draw', 'drawn', 'strokes.jsonl'], 0, /^$/);
+    await pair.nodes[1].kill();
+    await pair.nodes[0].stop();
+    pair.nodes[0].start();
+    await pair.nodes[0].ready();
+  });
+  after(() => pair?.stop());
+
+  it('clear fails if it finds no strokes', () => expectOf(['clear', 'unknown', '--yes'], 1, /clear it again/));
+
+  it('clear also fails after it has removed some', () => expectOf(['clear', 'drawn', '--yes'], 1, /clear it again/));
+
+  it('the import of a scene fails, because it has compared only a part of the board', async () => {
+    const elements = [{ id: 'box', type: 'rectangle', x: 0, y: 0, width: 10, height: 10, version: 1 }];
+    await writeFile(path.join(pair.folder, 'plan.excalidraw'), JSON.stringify({ type: 'excalidraw', elements }));
+    await expectOf(['import', 'drawing_plan', 'plan.excalidraw'], 1, /may lack shapes/);
   });
 });
