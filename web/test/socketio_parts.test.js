@@ -6,12 +6,13 @@ import { Decoder, Encoder } from 'socket.io-parser';
 import { decode, encode } from '../packages/socketio/codec.js';
 import { Expiry } from '../packages/socketio/expiry.js';
 import { Inbox } from '../packages/socketio/inbox.js';
+import { Intake } from '../packages/socketio/intake.js';
 import { LineQueue } from '../packages/socketio/lines.js';
 import { Links } from '../packages/socketio/links.js';
 import { positionOf } from '../packages/socketio/offsets.js';
 import { Reader, isPart } from '../packages/socketio/reader.js';
 import { RecoveryLog } from '../packages/socketio/recovery.js';
-import { Requests } from '../packages/socketio/requests.js';
+import { GRACE_MS, Requests } from '../packages/socketio/requests.js';
 import { Servers } from '../packages/socketio/servers.js';
 import { settingsOf } from '../packages/socketio/settings.js';
 import { SharedCalls } from '../packages/socketio/shared_calls.js';
@@ -117,7 +118,7 @@ function requesting(t) {
     forgotten() {},
     report: (text) => note(`left out ${text.split(/[ ,]/)[2]}`),
   });
-  const host = { isCurrent: () => true, isolated: () => note('isolated'), failed: assert.fail };
+  const host = { isCurrent: () => true, isSettled: () => host.isCurrent(), failed: assert.fail };
   const requests = new Requests(servers, host);
   const list = (...ids) => {
     servers.update(ids.map((id) => ({ client: `socketio:${id}.2`, node: 'ws1' })));
@@ -127,7 +128,7 @@ function requesting(t) {
   return { got, runTimer, servers, host, requests, list, open };
 }
 
-test('a request asks servers that appear, and ends early only with a current list', (t) => {
+test('a request asks the servers of the first current list, and none that starts later', (t) => {
   const { got, host, requests, list, open } = requesting(t);
   list(A);
   host.isCurrent = () => false;
@@ -135,61 +136,93 @@ test('a request asks servers that appear, and ends early only with a current lis
   for (const from of [A, A]) requests.answered(from, { request: 1, result: 'done' });
   host.isCurrent = () => true;
   list(A, B);
+  list(A, B, 'sender_c');
   requests.answered(B, { request: 1, result: 'absent' });
-  assert.deepEqual(got, [A, 'done', B, 'absent', 0]);
+  assert.deepEqual(got, [A, 'done', B, 'absent', []]);
 });
 
-test('before its limit, a request leaves out the servers that it cannot reach, and fails only for the others', (t) => {
-  const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
-  const losesNode = ({ host }) => (host.isCurrent = () => false);
-  const failsOver = ({ requests }) => requests.delayed([A]);
-  for (const [steps, answersPing, endsAtMs, result] of [
-    [[], false, 1_700, [`left out ${A}`, 0]],
-    [[], true, 2_000, [1]],
-    [[hasClients], false, 1_700, [`left out ${A}`, 0]],
-    [[hasClients], true, 2_000, [1]],
-    [[failsOver], true, 1_700, [`left out ${A}`, 0]],
-    [[hasClients, failsOver], true, 1_700, [`left out ${A}`, 0]],
-    [[losesNode], false, 1_700, [`left out ${A}`, 'isolated', 0]],
-  ]) {
-    const server = requesting(t);
-    server.list(A);
-    const ping = (id) => answersPing && server.requests.answered(id, { request: -1, result: 'absent' });
-    server.open({ ask() {}, ping, answer: (_, clients) => clients });
-    for (const step of steps) step(server);
-    while (server.requests.size > 0) server.runTimer();
-    assert.deepEqual([performance.now(), server.got], [endsAtMs, result], `${steps} ${answersPing}`);
-    t.mock.restoreAll();
-  }
-});
-
-test('a strict request fails for each server that was connected, and without a list of servers', (t) => {
+test('a request fails for each connected server with its namespace, and outlasts a failover', (t) => {
   const start = ({ runTimer }) => runTimer();
+  const reachesLimit = ({ runTimer }) => {
+    while (performance.now() < 2_000) runTimer();
+  };
   const answers = ({ requests }) => requests.answered(A, { request: 1, result: 'done' });
   const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
   const losesNode = ({ host }) => (host.isCurrent = () => false);
+  const nodeFails = ({ host }) => (host.isSettled = () => false);
+  const failsOver = ({ requests }) => requests.delayed([A]);
+  const otherStarts = ({ requests }) => requests.delayed([B]);
   const vanishes = ({ list }) => list();
   const closes = ({ servers, list }) => (servers.setClosed(A, true), list());
   const isGivenUp = ({ servers, requests }) => (servers.tick(1_000, true), requests.check());
-  for (const [steps, endsAtMs, missing] of [
-    [[start], 2_000, 1],
-    [[start, answers], 100, 0],
-    [[start, hasClients], 2_000, 1],
-    [[start, vanishes, isGivenUp], 2_000, 1],
-    [[start, closes], 2_000, 1],
-    [[vanishes, start], 2_000, 1],
-    [[vanishes, start, isGivenUp], 100, 0],
-    [[closes], 0, 0],
-    [[losesNode, answers], 2_000, undefined],
+  const hasNamespace = ({ servers }) => servers.setNamespaces(A, ['/', '/chat']);
+  const lacksNamespace = ({ servers }) => servers.setNamespaces(A, ['/']);
+  // The end and the missing servers. A broadcast has the last pair.
+  for (const [steps, ...outcomes] of [
+    [[start], [2_000, [A]]],
+    [
+      [start, answers],
+      [100, []],
+    ],
+    [
+      [start, hasClients],
+      [2_000, [A]],
+    ],
+    [
+      [start, otherStarts],
+      [2_000, [A]],
+    ],
+    [
+      [start, vanishes, isGivenUp],
+      [2_000, [A]],
+    ],
+    [
+      [start, closes],
+      [2_000, [A]],
+    ],
+    [
+      [vanishes, start, isGivenUp],
+      [100, []],
+    ],
+    [[closes], [0, []]],
+    [
+      [losesNode, answers],
+      [0, []],
+    ],
+    [[hasNamespace], [2_000, [A]]],
+    [[lacksNamespace], [1_700, []]],
+    [
+      [lacksNamespace, hasClients],
+      [2_000, [A]],
+    ],
+    [
+      [lacksNamespace, nodeFails],
+      [2_000, [A]],
+    ],
+    [
+      [start, nodeFails, vanishes, isGivenUp],
+      [100, []],
+    ],
+    [[vanishes], [2_000 + GRACE_MS, [A]], [1_700, []]],
+    [[failsOver], [4_000, [A]], [2_000, [A]]],
+    [
+      [start, nodeFails, vanishes, reachesLimit, answers],
+      [2_000, []],
+      [2_000, [A]],
+    ],
+    [[losesNode], [2_000 + GRACE_MS, undefined], [2_000, undefined]],
   ]) {
-    const server = requesting(t);
-    const ends = [];
-    server.list(A);
-    server.open({ isStrict: true, answer: (_, clients) => clients, end: (count) => ends.push(count) });
-    for (const step of steps) step(server);
-    while (server.requests.size > 0) server.runTimer();
-    assert.deepEqual([performance.now(), ends], [endsAtMs, [missing]], steps.map(({ name }) => name).join());
-    t.mock.restoreAll();
+    for (const isBroadcast of [false, true]) {
+      const server = requesting(t);
+      const ends = [];
+      const end = (missing) => ends.push([performance.now(), missing]);
+      server.list(A);
+      server.open({ nsp: '/chat', isBroadcast, answer: (_, clients) => clients, end });
+      for (const step of steps) step(server);
+      while (server.requests.size > 0) server.runTimer();
+      assert.deepEqual(ends, [outcomes.at(isBroadcast ? -1 : 0)], `${steps.map(({ name }) => name)} ${isBroadcast}`);
+      t.mock.restoreAll();
+    }
   }
 });
 
@@ -215,7 +248,7 @@ test('a request for a socket of this server does not wait for a server that has 
   list();
   open({ skipsAbsent: true });
   await Promise.resolve();
-  assert.deepEqual(got, [A, `left out ${A}`, 0]);
+  assert.deepEqual(got, [A, `left out ${A}`, []]);
 });
 
 test('a server that has vanished is awaited briefly, or as long as a failover takes, and is reported once', (t) => {
@@ -232,13 +265,10 @@ test('a server that has vanished is awaited briefly, or as long as a failover ta
   assert.deepEqual(servers.ids, [A]);
 });
 
-test('a call that waits for an equal one keeps its own time limit', async (t) => {
-  let now = 0;
-  t.mock.method(performance, 'now', () => now);
+test('calls that wait for an equal one share the next answer', async () => {
   const calls = new SharedCalls(1_000);
-  const both = [0, 1].map(() => calls.run('key', async (deadline) => deadline));
-  now = 50;
-  assert.deepEqual(await Promise.all(both), [1_000, 1_000]);
+  let started = 0;
+  assert.deepEqual(await Promise.all([0, 1, 2].map(() => calls.run('key', async () => ++started))), [1, 2, 2]);
 });
 
 test('links deliver each line once and in order while signals are lost, repeated and reordered', async () => {
@@ -344,6 +374,19 @@ test('parts wait behind a missing one until they have 64 MiB, and then the loss 
     take(['y', seq], seq + 2, seq === 1 ? ['x', 2] : ['y', seq - 1], text);
   }
   assert.deepEqual([got[1], got.length], ['lost', 66]);
+});
+
+test('recovery starts without the earlier events if the history of a working cluster stays incomplete', () => {
+  const [connection, subscription, presence] = [new EventEmitter(), new EventEmitter(), { isCurrent: false }];
+  const got = [];
+  const listener = { lost: () => got.push('lost'), complete: (isWhole) => got.push(isWhole) };
+  new Intake({ connection, presence, subscribe: () => subscription }, { retentionMs: 5 * MINUTE }, listener);
+  const afterTicks = (count) => Array.from({ length: count }, () => connection.emit('tick')) && got;
+  subscription.emit('live', { complete: false });
+  assert.deepEqual(afterTicks(100), []);
+  presence.isCurrent = true;
+  assert.deepEqual(afterTicks(10), []);
+  assert.deepEqual(afterTicks(100), ['lost', false]);
 });
 
 test('an idle sender leaves the offsets, and its next event is recovered', () => {
@@ -482,13 +525,38 @@ test('old events are removed without a report if the node is busy at first', asy
   assert.deepEqual(removed, [[[1, 7]]]);
 });
 
+test('a process that may not remove old events names the remedy, unless others remove them in time', async () => {
+  for (const [minutes, expected] of [
+    [6, /^$/],
+    [11, /pile up.*`admin` on app/],
+  ]) {
+    const page = { strokes: [{ origin: 'x', seq: 7, ts: 1e15 - 1_000 * minutes * MINUTE, data: 1 }], cursor: { x: 7 } };
+    const client = {
+      state: { phase: 'connected', url: 'ws://127.0.0.1/ws' },
+      _token: { get() {} },
+      publish: () => ({ acked: Promise.reject(Object.assign(new Error('needs admin'), { code: 'forbidden' })) }),
+    };
+    const reports = [];
+    const settings = {
+      channel: 'app',
+      retentionMs: 5 * MINUTE,
+      timeoutMs: MINUTE,
+      report: (text) => reports.push(text),
+    };
+    const expiry = new Expiry({ client, fetch: () => Response.json(page) }, settings);
+    expiry.note(1e15);
+    await expiry.stop();
+    assert.match(reports.join(), expected);
+  }
+});
+
 test('wrong options are named', () => {
   const discover = 'http://127.0.0.1:8081';
   assert.throws(() => settingsOf(), /address of a node/);
   assert.throws(() => settingsOf({ discover, channel: 'a b' }), /bad_channel/);
   assert.throws(() => settingsOf({ discover, requestsTimeout: '5s' }), /requestsTimeout is 5s; expected 1 to/);
   assert.throws(() => settingsOf({ discover, retention: 3 * MINUTE }, 2 * MINUTE), /retention .* expected 240000/);
-  assert.throws(() => settingsOf({ discover, strictRequests: 'false' }), /strictRequests must be true or false/);
+  assert.throws(() => settingsOf({ discover, strictRequests: false }), /Remove `strictRequests`, and catch/);
   assert.equal(settingsOf({ discover }, 60 * MINUTE).retentionMs, 63 * MINUTE);
 });
 
@@ -531,7 +599,13 @@ test('an option is refused only if ignoring it could put two applications on one
   const warn = t.mock.method(process, 'emitWarning', () => {});
   assert.throws(() => settingsOf({ discover, key: 'shop' }), /no option `key`. `channel` keeps/);
   assert.throws(() => settingsOf({ discover: [discover, 'http://b'] }), /`urls` takes several/);
-  for (const more of [{ key: 'shop', channel: 'shop' }, { key: 'socket.io' }, { parser: {} }, { other: undefined }])
+  for (const more of [
+    { key: 'shop', channel: 'shop' },
+    { key: 'socket.io' },
+    { parser: {} },
+    { strictRequests: true },
+    { other: undefined },
+  ])
     assert.equal(settingsOf({ discover, ...more }).channel, more.channel ?? 'socket.io');
   assert.deepEqual(
     warn.mock.calls.map(({ arguments: [text] }) => text.split('`')[1]),

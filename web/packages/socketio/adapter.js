@@ -62,18 +62,18 @@ export class InkmeshAdapter extends Adapter {
   broadcastWithAck(packet, options, counted, acknowledged) {
     const isLocal = options.flags?.local;
     // Socket.IO has just started its timer. Without timeout(), that ends at once.
-    const deadline = performance.now() + (Number(options.flags?.timeout) || 0);
+    const limitMs = Number(options.flags?.timeout) || 0;
     let [own, others] = [0, 0];
-    /** @type {import('./requests.js').Listener} */
+    /** @type {import('./member.js').Collector} */
     const listener = {
       answer(result, data) {
         if (result !== 'client') return result === 'done' ? data : 0;
         ++others;
         return acknowledged(data);
       },
-      end: (missing) => missing === 0 && counted(own + others),
+      end: (missing) => missing?.length === 0 && counted(own + others),
     };
-    if (!isLocal) this.#member.request(this.#event(packet, options), listener, deadline);
+    if (!isLocal) this.#member.request(this.#event(packet, options), listener, limitMs);
     super.broadcastWithAck(packet, options, isLocal ? counted : (clients) => (own = clients), acknowledged);
     // Socket.IO calls serverCount() next, and waits for as many counts. Servers can come and go meanwhile, so it gets one sum.
     this.#isCounting = true;

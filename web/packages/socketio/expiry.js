@@ -17,6 +17,8 @@ export const weightOf = (data) => 500 + (data?.text?.length ?? 0);
  * channel does so, at its first stroke and then regularly, so the nodes need no `keep` rule. It goes by the nodes' timestamps: a wrong
  * clock of this machine removes nothing.
  *
+ * Removing needs `admin`. A process without it relies on the others, and reports it if old events stay.
+ *
  * The longest retention counts. Each stroke names that of its sender, and a round first reads the oldest strokes of each origin.
  */
 export class Expiry {
@@ -90,7 +92,7 @@ export class Expiry {
   async #remove(url, now) {
     const { signal } = this.#stopping;
     const aborted = new Promise((_, reject) => (signal.onabort = () => reject(signal.reason)));
-    const { emptied, retentionMs } = await Promise.race([this.#readOldest(url), aborted]);
+    const { emptied, retentionMs, oldest } = await Promise.race([this.#readOldest(url), aborted]);
     const before = Math.max(0, now - 1_000 * retentionMs);
     const cursor = await Promise.race([this.#cursorAt(url, before), aborted]);
     // Gaps keep `removes` forever, so nothing is removed twice.
@@ -104,7 +106,15 @@ export class Expiry {
         // With this mark the strokes skip the history, like those of a `keep` rule. `~expunged` would also make each node rewrite its store.
         removes[origin] = removes[`${origin.split('~').at(-1)}~outdated`] = [[1, seq]];
       }
-      await Promise.race([this.#client.publish(this.#settings.channel, undefined, { removes }).acked, aborted]);
+      const { channel, report } = this.#settings;
+      try {
+        await Promise.race([this.#client.publish(channel, undefined, { removes }).acked, aborted]);
+      } catch (error) {
+        if (error.code !== 'forbidden') throw error;
+        if (oldest < before - 1_000 * retentionMs)
+          report(`old events pile up on the nodes. Give your servers a token with \`admin\` on ${channel}`, error);
+        return;
+      }
     }
     this.#removed = cursor;
     this.#removedBefore = before;
@@ -126,11 +136,12 @@ export class Expiry {
 
   /**
    * @param {string} url
-   * @returns {Promise<{emptied: Record<string, number>, retentionMs: number}>} For each origin, how far its log is known to have only
-   *     gaps and removals. And the longest retention.
+   * @returns {Promise<{emptied: Record<string, number>, retentionMs: number, oldest: number}>} For each origin, how far its log is known
+   *     to have only gaps and removals. The longest retention. And the timestamp of the oldest event.
    */
   async #readOldest(url) {
-    const found = { emptied: /** @type {Record<string, number>} */ ({}), retentionMs: this.#settings.retentionMs };
+    const emptied = /** @type {Record<string, number>} */ ({});
+    const found = { emptied, retentionMs: this.#settings.retentionMs, oldest: Infinity };
     /** @type {Record<string, number>} */
     const cursor = {};
     /** @type {Record<string, number>} Of the events of each origin so far. */
@@ -140,9 +151,10 @@ export class Expiry {
       // The URL is too long for a proxy. The remaining origins are removed again.
       if ([400, 414, 431].includes(answer.status)) return found;
       const { strokes, more } = await pageOf(answer);
-      for (const { origin, seq, data } of strokes) {
+      for (const { origin, seq, ts, data } of strokes) {
+        if (data !== undefined) found.oldest = Math.min(found.oldest, ts);
         if (data !== undefined) weights[origin] = (weights[origin] ?? 0) + weightOf(data);
-        else if (!weights[origin]) found.emptied[origin] = seq;
+        else if (!weights[origin]) emptied[origin] = seq;
         if (isPart(data) && data.retention > found.retentionMs) found.retentionMs = Number(data.retention);
         cursor[origin] = weights[origin] > 4 * CLAIM_WEIGHT ? Number.MAX_SAFE_INTEGER : seq;
       }

@@ -6,7 +6,7 @@
 //     writer.js, intake.js, reader.js   durable messages as numbered strokes, and back, once and in order. expiry.js removes old ones
 //     links.js, inbox.js                requests, answers and volatile events as addressed signals
 //     presence.js, servers.js           which other servers there are
-//   requests.js  waits for the answers of the servers that can be reached
+//   requests.js  waits for the answers of the other servers
 //   recovery.js, sessions.js, offsets.js   connection state recovery
 import { InkmeshAdapter } from './adapter.js';
 import { Member } from './member.js';
@@ -22,12 +22,11 @@ export { Emitter } from './emitter.js';
  * @property {string[]} [urls] The addresses of several nodes, so that a process can start while one of them is down.
  * @property {boolean} [stay] Use only the first address. For clusters behind a load balancer.
  * @property {string | (() => string | undefined | Promise<string | undefined>)} [token] For clusters with `auth`. It needs the right
- *     `write` on the channel. A function is called again before its token expires.
+ *     `admin` on the channel, to remove old events. A function is called again before its token expires.
  * @property {string} [channel] The channel of this application. "socket.io" by default.
- * @property {number} [requestsTimeout] How long to wait for other servers, in milliseconds. Then a request leaves out those that
- *     cannot be reached. 5,000 by default.
- * @property {boolean} [strictRequests] A request fails instead of leaving out a connected server, as with the Redis adapter. False by
- *     default.
+ * @property {number} [requestsTimeout] How long to wait for other servers, in milliseconds. Then a request rejects, as with
+ *     the Redis adapter. 5,000 by default.
+ * @property {true} [strictRequests] Has no effect, because requests are always strict.
  * @property {number} [retention] How long events stay on the nodes, in milliseconds. By default 5 minutes, or 3 minutes more than
  *     `maxDisconnectionDuration` if that is longer. The longest among the servers of a channel counts.
  * @property {(error: Error) => void} [onError] Gets errors that belong to no call. By default they are written to the console.

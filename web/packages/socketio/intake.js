@@ -7,12 +7,14 @@ import { WINDOW_MS } from './writer.js';
 /** A server reads from this long before its start: the sender of a request may count on it, and a part may lack a pending predecessor. */
 export const RECENT_MS = 10_000;
 const CLAIMS = 20; // within the retention, while a process with a shorter one sends
+const INCOMPLETE_MS = 5_000; // while a node is down, the history can stay incomplete for hours
 const PENDING_US = 1_000 * (WINDOW_MS + 1_000);
 
 /** Reads the channel for a server: passes the strokes of other processes to a reader, and notices what is missing. */
 export class Intake {
-  /** The strokes from before the start have arrived. */
+  /** The strokes from before the start have arrived, or count as lost. */
   isComplete = false;
+  #incompleteMs = 0; // at a node that reaches the cluster
   #hasForeignStrokes = false;
   #hasShorterRetention = false;
   #unclaimed = 0; // the weight of the strokes with a shorter retention since the last claim
@@ -27,7 +29,7 @@ export class Intake {
    * @param {object} listener
    * @param {(from: string, line: string, ts: number) => void} listener.line
    * @param {(text: string | undefined, beforeMs?: number) => void} listener.lost Events before this time, or before now, may be missing.
-   * @param {() => void} listener.complete
+   * @param {(isWhole: boolean) => void} listener.complete Unless it is whole, earlier strokes may still come.
    */
   constructor(exchange, settings, listener) {
     const { retentionMs, disconnectionMs } = settings;
@@ -46,11 +48,15 @@ export class Intake {
     subscription.on('strokes', (strokes) => this.#read(strokes, subscription._cursor));
     subscription.on('live', ({ complete }) => {
       this.isComplete ||= complete;
-      if (complete) listener.complete();
+      if (complete) listener.complete(true);
     });
     exchange.connection.on('tick', () => {
       if (subscription.state === 'live') this.reader.tick(TICK_MS, subscription._cursor);
       this.#claim();
+      if (this.isComplete || !exchange.presence.isCurrent || (this.#incompleteMs += TICK_MS) < INCOMPLETE_MS) return;
+      this.isComplete = true;
+      listener.lost(undefined);
+      listener.complete(false);
     });
   }
 

@@ -4,13 +4,17 @@ import { Exchange } from './exchange.js';
 import { Inbox } from './inbox.js';
 import { Intake, RECENT_MS } from './intake.js';
 import { RecoveryLog } from './recovery.js';
-import { Requests, cutoffOf } from './requests.js';
+import { GRACE_MS, Requests, cutoffOf } from './requests.js';
 import { SharedCalls } from './shared_calls.js';
 import { Shutdown } from './shutdown.js';
 
 const GREETINGS_MS = 3_000; // a server that hangs must not keep a new one from becoming ready
+const NAMESPACES_MAX = 100; // in a greeting. A server with more names none, and so counts for all
 
-/** @typedef {import('./codec.js').Message} Message */
+/**
+ * @typedef {import('./codec.js').Message} Message
+ * @typedef {Pick<import('./requests.js').Listener, 'answer' | 'end'>} Collector
+ */
 
 /** One Socket.IO server among those of a channel. All its namespaces share one connection to the cluster. */
 export class Member {
@@ -27,7 +31,8 @@ export class Member {
   #inbox;
   #requests;
   #reads;
-  #isIsolated = false; // and has reported it
+  /** @type {string | undefined} The namespaces in the last greeting, as JSON. */
+  #announced;
   /** @type {Map<string, import('./adapter.js').InkmeshAdapter>} By namespace. */
   #adapters = new Map();
   #count = 0;
@@ -53,8 +58,8 @@ export class Member {
         this.log?.lost(beforeMs);
         if (text && !this.shutdown.isClosed) settings.report(text);
       },
-      complete: () => {
-        this.#startedAt = undefined;
+      complete: (isWhole) => {
+        if (isWhole) this.#startedAt = undefined;
         if (this.log) this.log.isComplete = true;
       },
     });
@@ -62,7 +67,7 @@ export class Member {
     exchange.connection.on('tick', () => this.#inbox.expire());
     this.#requests = new Requests(exchange.servers, {
       isCurrent: () => this.#isCurrent,
-      isolated: () => this.#reportIsolation(),
+      isSettled: () => this.#isCurrent && exchange.presence.isSettled,
       failed: (error) => settings.report('the callback of a request has failed', error),
     });
     exchange.connection.on('changed', () => this.#requests.delayed(exchange.servers.ids));
@@ -98,12 +103,14 @@ export class Member {
   /** @param {string} nsp @param {import('./adapter.js').InkmeshAdapter} adapter */
   attach(nsp, adapter) {
     this.#adapters.set(nsp, adapter);
+    queueMicrotask(() => this.#announceNamespaces());
   }
 
   /** Closes after the last namespace. @param {string} nsp @param {import('./adapter.js').InkmeshAdapter} adapter */
   async detach(nsp, adapter) {
     if (this.#adapters.get(nsp) !== adapter) return;
     this.#adapters.delete(nsp);
+    queueMicrotask(() => this.#announceNamespaces());
     if (this.#adapters.size === 0) await this.shutdown.close();
   }
 
@@ -154,15 +161,16 @@ export class Member {
    * An event with acknowledgements keeps its place among the other events, so it is stored unless it is volatile. No other request is.
    *
    * @param {Message} message
-   * @param {import('./requests.js').Listener} listener
-   * @param {number} [deadline] By performance.now().
+   * @param {Collector} collector
+   * @param {number} [limitMs]
    */
-  request(message, listener, deadline = performance.now() + this.settings.timeoutMs) {
+  request(message, collector, limitMs = this.settings.timeoutMs) {
     const request = ++this.#lastRequest;
-    const timeoutMs = Math.ceil(deadline - performance.now());
+    const isEvent = message.type === 'event';
+    const timeoutMs = Math.ceil(isEvent ? limitMs : limitMs + GRACE_MS);
+    const deadline = performance.now() + timeoutMs;
     // Sockets of other servers are rarely in the room of a socket here.
     const skipsAbsent = message.rooms && this.#adapters.get(message.nsp)?.areOwnSockets(message.rooms);
-    const isEvent = message.type === 'event';
     const line = encode({ ...message, request, timeoutMs }, isEvent ? this.#parser : undefined);
     const isStored = isEvent && !message.flags?.volatile;
     if (isStored) this.write(line);
@@ -174,45 +182,38 @@ export class Member {
       // A server that starts later may never read the event. It answers this instead.
       else if (!known.includes(id)) this.write(encode({ type: 'sync', request }));
     };
-    const ping = (/** @type {string} */ id) =>
-      exchange.sendTo(id, encode({ type: 'sync', request: -request }), after, deadline);
-    // `sync` is no call of the application, and its caller has no use for a failure.
-    const isStrict = this.settings.isStrict && message.type !== 'sync';
-    this.#requests.open(request, deadline, { ...listener, ask, ping, skipsAbsent, isStrict });
+    this.#requests.open(request, limitMs, { ...collector, ask, nsp: message.nsp, isBroadcast: isEvent, skipsAbsent });
   }
 
   /**
    * @param {Message} message
    * @param {(error: Error | null, answers: any[]) => void} done Gets the answers of the servers that have the namespace.
-   * @param {number} [deadline]
    */
-  collect(message, done, deadline) {
+  collect(message, done) {
     const answers = [];
     /** @type {Error | null} */
     let error = null;
-    /** @type {import('./requests.js').Listener} */
-    const listener = {
+    this.request(message, {
       answer(result, data) {
         if (result === 'done') answers.push(data);
         else if (result === 'failed') error = new Error(`another server cannot answer: ${data}`);
       },
-      end: (missing) => done(missing === 0 ? error : this.#timeoutError(missing), answers),
-    };
-    this.request(message, listener, deadline);
+      end: (missing) => done(missing?.length === 0 ? error : this.#timeoutError(missing), answers),
+    });
   }
 
   /** Collects the answers to a request that changes nothing. @param {Message} message @returns {Promise<any[]>} */
   read(message) {
-    const call = (/** @type {number} */ deadline) =>
+    const call = () =>
       new Promise((resolve, reject) =>
-        this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers)), deadline),
+        this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers))),
       );
     return this.#reads.run(encode(message), call);
   }
 
-  /** @param {number | undefined} missing The number of servers, if they are known. */
+  /** @param {string[] | undefined} missing The servers, if they are known. */
   #timeoutError(missing) {
-    if (missing !== undefined) return new Error(`timeout reached: missing ${missing} responses`);
+    if (missing) return new Error(`timeout reached: missing ${missing.length} responses, of ${missing.join(', ')}`);
     return new Error(`timeout reached: this server has no list of the others: ${this.#exchange.connection.trouble}`);
   }
 
@@ -240,20 +241,23 @@ export class Member {
         this.#becomeReady();
       }
     }
-    this.#isIsolated &&= !this.#isCurrent;
     this.#requests.check();
   }
 
-  #reportIsolation() {
-    if (this.#isIsolated) return;
-    this.#isIsolated = true;
-    const { trouble } = this.#exchange.connection;
-    this.settings.report(`requests may leave out all other servers, because this one has no list of them: ${trouble}`);
+  get #namespaces() {
+    return this.#adapters.size <= NAMESPACES_MAX ? [...this.#adapters.keys()] : undefined;
+  }
+
+  /** So that this server does not make the requests of other namespaces fail if it hangs. */
+  #announceNamespaces() {
+    if (this.shutdown.isClosed || this.#exchange.servers.ids.length === 0) return;
+    if (JSON.stringify(this.#namespaces) !== this.#announced) this.#greet([]);
   }
 
   /** @param {string[]} greeted */
   #greet(greeted) {
-    const data = { greeted, servers: this.#exchange.servers.told };
+    const data = { greeted, servers: this.#exchange.servers.told, namespaces: this.#namespaces };
+    this.#announced = JSON.stringify(data.namespaces);
     this.#exchange.writer.write(encode(this.shutdown.isClosed ? { type: 'closed' } : { type: 'hello', data }));
   }
 
@@ -261,6 +265,7 @@ export class Member {
   #takeGreeting(from, { type, data }) {
     const { servers, connection } = this.#exchange;
     servers.setClosed(from, type === 'closed');
+    servers.setNamespaces(from, data?.namespaces);
     if (this.#joining && data?.greeted.includes(connection.id)) {
       this.#joining.greeted.add(from);
       servers.learn(data.servers ?? []);

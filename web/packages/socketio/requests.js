@@ -1,40 +1,36 @@
 /**
  * @typedef {object} Listener
- * @property {(id: string) => void} [ask] Sends the request to a server. Is called once for each, also for one that appears meanwhile.
- * @property {(id: string) => void} [ping] Sends it an empty request with the negated number, which it answers after it has got this one.
+ * @property {(id: string) => void} ask Sends the request to a server. Is called once for each.
  * @property {(result: string, data: any) => number | void} answer Gets one answer of each server, and the acknowledgements of their
  *     clients. For a server's answer, it returns how many of these follow.
- * @property {(missing: number | undefined) => void} end Gets the number of servers that make the request fail, so 0 for a success.
- *     Undefined if a strict request fails because the servers are unknown.
- * @property {boolean} [isStrict] It fails instead of leaving out a connected server.
+ * @property {(missing: string[] | undefined) => void} end Gets the servers that make the request fail, so none for a success.
+ *     Undefined if it fails because the servers are unknown.
+ * @property {string} [nsp] Its namespace.
+ * @property {boolean} [isBroadcast] Socket.IO's own timer ends it, so it cannot outlast a failover.
  * @property {boolean} [skipsAbsent] It does not wait for servers that may be changing their node.
  *
  * @typedef {object} Request
  * @property {Listener} listener
  * @property {NodeJS.Timeout[]} timers
- * @property {boolean} isLate Its time is nearly over.
- * @property {string[]} counted Of a strict request: the servers that were connected at its start. It awaits them even if they vanish.
  * @property {Set<string>} asked
- * @property {Set<string>} answered
- * @property {Set<string>} pinged Those that have answered the ping.
- * @property {Set<string>} delayed Those that have got the request late, or could not answer for a while.
- * @property {Map<string, number>} owed By server: the acknowledgements of its clients that are still to come.
+ * @property {boolean} hasAskedAll By a current list. Servers that start later do not count.
+ * @property {string[]} connected At its start. It awaits them even if they vanish, unless a node fails.
+ * @property {Map<string, number>} owed By server that has answered: the acknowledgements of its clients that are still to come.
+ * @property {boolean} isLate Its time is nearly over.
+ * @property {boolean} isDelayed A failover has used up some of its time.
  */
 
-const PING_MS = 1_000; // before the limit. A node that fails after the ping makes a server look silent
 const COUNT_MS = 100; // after the start. By then, presence no longer lists a server that had died or closed before the request
+/** How long a request can outlast its limit while servers fail over. */
+export const GRACE_MS = 10_000;
 
 /** When to stop waiting: before the timer of Socket.IO, also if the event loop is somewhat late. @param {number} limitMs */
 export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 300));
 
 /**
- * The requests of this server that wait for answers. A request ends when every server of a current list has answered, or shortly before
- * its time limit without the servers that cannot be reached.
- *
- * A server that can be reached, but whose listener or clients are silent, makes the request fail. A ping near the limit tells them apart.
- * A server that has lost some of the time to a failover is left out instead, because its acknowledgements might have come in time.
- *
- * A strict request follows the Redis adapter instead: it counts the connected servers, and fails at its limit unless all have answered.
+ * The requests of this server that wait for answers. The rule is that of the Redis adapter: a request counts the connected servers that
+ * have its namespace, and fails at its limit unless all have answered. There, the limit begins only when Redis has counted the servers.
+ * Likewise, it begins again here after a failover.
  */
 export class Requests {
   /** How many have used up their time. */
@@ -48,7 +44,7 @@ export class Requests {
    * @param {import('./servers.js').Servers} servers
    * @param {object} host
    * @param {() => boolean} host.isCurrent Whether the list of servers can be trusted.
-   * @param {() => void} host.isolated A request has ended without such a list.
+   * @param {() => boolean} host.isSettled Whether, in addition, no node has failed lately.
    * @param {(error: unknown) => void} host.failed Gets what a listener throws at its end.
    */
   constructor(servers, host) {
@@ -62,44 +58,51 @@ export class Requests {
 
   /**
    * @param {number} number A new one.
-   * @param {number} deadline By performance.now().
+   * @param {number} limitMs
    * @param {Listener} listener It ends later than this call.
    */
-  open(number, deadline, listener) {
-    const limitMs = Math.max(0, deadline - performance.now());
+  open(number, limitMs, listener) {
+    /** @type {Request} */
+    const request = {
+      listener,
+      timers: [],
+      asked: new Set(),
+      hasAskedAll: false,
+      connected: [],
+      owed: new Map(),
+      isLate: false,
+      isDelayed: false,
+    };
+    const after = (/** @type {number} */ ms, /** @type {() => void} */ run) => setTimeout(run, Math.ceil(ms)).unref();
     const hurry = () => {
-      ++this.timeouts;
       request.isLate = true;
-      request.timers.push(setTimeout(() => this.#end(number), Math.ceil(limitMs) - cutoffOf(limitMs)).unref());
       this.check([number]);
     };
-    const ping = () => {
-      for (const id of this.#incomplete(request)) listener.ping?.(id);
-    };
-    const count = () => (request.counted = this.#servers.listed);
-    const fail = () => {
+    let graceMs = listener.isBroadcast ? 0 : GRACE_MS;
+    const expire = () => {
+      const extraMs = this.#isFailingOver(request) ? Math.min(limitMs, graceMs) : 0;
+      graceMs -= extraMs;
+      request.isDelayed = false;
+      if (extraMs > 0) return void (request.timers[0] = after(extraMs, expire));
       ++this.timeouts;
       this.#end(number);
     };
-    const after = (/** @type {number} */ ms, /** @type {() => void} */ run) => setTimeout(run, ms).unref();
-    const timers = listener.isStrict
-      ? [after(COUNT_MS, count), after(Math.ceil(limitMs), fail)]
-      : [after(Math.max(limitMs / 2, limitMs - PING_MS), ping), after(cutoffOf(limitMs), hurry)];
-    const [asked, answered, pinged, delayed] = [new Set(), new Set(), new Set(), new Set()];
-    /** @type {Request} */
-    const request = { listener, timers, isLate: false, counted: [], asked, answered, pinged, delayed, owed: new Map() };
+    request.timers = [
+      after(limitMs, expire),
+      after(cutoffOf(limitMs), hurry),
+      after(COUNT_MS, () => (request.connected = this.#servers.listed)),
+    ];
     this.#open.set(number, request);
+    this.#ask(request);
     if (this.#awaited(request).length === 0) queueMicrotask(() => this.check([number]));
   }
 
   /** @param {string} from @param {Pick<import('./codec.js').Message, 'request' | 'result' | 'data'>} answer */
   answered(from, { request: number, result, data }) {
-    this.#open.get(-number)?.pinged.add(from);
     const request = this.#open.get(number);
     // A server answers once, and its clients after it.
-    if (!request || request.answered.has(from) !== (result === 'client')) return;
-    request.answered.add(from);
-    this.#servers.answered(from);
+    if (!request || request.owed.has(from) !== (result === 'client')) return;
+    request.asked.add(from); // a stored event also reaches a server that has just started
     const clients = request.listener.answer(result, data) || 0;
     request.owed.set(from, result === 'client' ? request.owed.get(from) - 1 : clients);
     this.check([number]);
@@ -107,48 +110,72 @@ export class Requests {
 
   /** @param {string[]} ids Servers whose connection to this one has just begun or changed. */
   delayed(ids) {
-    for (const id of ids) for (const { delayed } of this.#open.values()) delayed.add(id);
+    for (const request of this.#open.values())
+      request.isDelayed ||= ids.some((id) => !request.hasAskedAll || this.#incomplete(request).includes(id));
   }
 
   /** The list of servers may have changed. @param {number[]} [numbers] */
   check(numbers = [...this.#open.keys()]) {
     for (const number of numbers) {
       const request = this.#open.get(number);
-      if (request && this.#awaited(request).length === 0 && (request.isLate || this.#host.isCurrent()))
-        this.#end(number);
+      if (!request) continue;
+      // A server that vanishes with its node may have died before the request.
+      if (!this.#host.isSettled()) request.connected = [];
+      this.#ask(request);
+      if (this.#missing(request)?.length === 0) this.#end(number);
+    }
+  }
+
+  /** @param {Request} request */
+  #ask(request) {
+    if (request.hasAskedAll) return;
+    request.hasAskedAll = this.#host.isCurrent();
+    for (const id of this.#servers.ids) {
+      if (!request.asked.has(id)) request.listener.ask(id);
+      request.asked.add(id);
     }
   }
 
   /** @param {Request} request @returns {string[]} The servers whose answer is incomplete. */
-  #incomplete({ counted, answered, owed }) {
-    return [...new Set([...this.#servers.ids, ...counted])].filter((id) => !answered.has(id) || owed.get(id) > 0);
+  #incomplete({ asked, owed }) {
+    return [...asked].filter((id) => !(owed.get(id) <= 0));
   }
 
-  /** Also asks the servers that are new. @param {Request} request @returns {string[]} */
+  /** @param {Request} request @returns {string[]} Those of them that count. */
   #awaited(request) {
-    const { listener, isLate, counted, asked, answered, pinged, delayed } = request;
-    const ids = this.#incomplete(request);
-    if (isLate) return ids.filter((id) => pinged.has(id) && !delayed.has(id));
-    for (const id of ids) {
-      if (!asked.has(id) && !answered.has(id)) listener.ask?.(id);
-      asked.add(id);
-    }
-    if (!listener.skipsAbsent) return ids;
-    return ids.filter((id) => counted.includes(id) || this.#servers.get(id).absentMs === undefined);
+    const { listener, connected, owed } = request;
+    // Until then, news may be on its way: that a server has got the namespace, or has reconnected.
+    const isFinal = request.isLate && this.#host.isSettled();
+    const { ids } = this.#servers;
+    return this.#incomplete(request).filter((id) => {
+      if (isFinal && !owed.has(id) && this.#servers.lacks(id, listener.nsp)) return false;
+      if (connected.includes(id)) return true;
+      if (!ids.includes(id)) return false;
+      return !this.#servers.isAbsent(id) || !(listener.skipsAbsent || (isFinal && listener.isBroadcast));
+    });
+  }
+
+  /** @param {Request} request @returns {string[] | undefined} See Listener.end. */
+  #missing(request) {
+    if (request.hasAskedAll && this.#incomplete(request).length === 0) return [];
+    return request.hasAskedAll && this.#host.isCurrent() ? this.#awaited(request) : undefined;
+  }
+
+  /** @param {Request} request */
+  #isFailingOver(request) {
+    const mayReturn = (/** @type {string} */ id) => this.#servers.isAbsent(id) && !request.connected.includes(id);
+    return request.isDelayed || (this.#missing(request)?.some(mayReturn) ?? true);
   }
 
   /** @param {number} number */
   #end(number) {
     const request = this.#open.get(number);
-    const missing = this.#awaited(request);
+    const missing = this.#missing(request);
     this.#open.delete(number);
     request.timers.forEach(clearTimeout);
-    for (const id of this.#incomplete(request)) if (!missing.includes(id)) this.#servers.leftOut(id);
-    const { isStrict } = request.listener;
-    const isCurrent = this.#host.isCurrent();
-    if (!isCurrent && !isStrict) this.#host.isolated();
+    if (missing?.length === 0) for (const id of this.#incomplete(request)) this.#servers.leftOut(id);
     try {
-      request.listener.end(!isCurrent && isStrict ? undefined : missing.length);
+      request.listener.end(missing);
     } catch (error) {
       this.#host.failed(error);
     }

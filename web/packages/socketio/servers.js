@@ -12,7 +12,8 @@ const CLOSED_MAX = 1_000;
  * @property {string} node Where it was last.
  * @property {number} [absentMs] While presence does not list it.
  * @property {boolean} [isGivenUp] Requests no longer wait for it.
- * @property {boolean} [isReported] Until it answers or appears again.
+ * @property {boolean} [isReported] Until it appears again.
+ * @property {string[]} [namespaces] If it has named them.
  */
 
 /** The other Socket.IO servers of the channel: those that presence lists, and those that may be on their way to another node. */
@@ -42,17 +43,32 @@ export class Servers {
 
   /** Those that can be reached now. */
   get listed() {
-    return this.ids.filter((id) => this.#known.get(id).absentMs === undefined);
+    return this.ids.filter((id) => !this.isAbsent(id));
   }
 
   /** For learn() at a new server. */
   get told() {
-    return this.ids.slice(0, TOLD_MAX).map((id) => this.#known.get(id));
+    return this.ids.slice(0, TOLD_MAX).map((id) => ({ ...this.#known.get(id), namespaces: undefined }));
   }
 
   /** @param {string} id */
   get(id) {
     return this.#known.get(id);
+  }
+
+  /** Whether it is known, but not connected. @param {string} id */
+  isAbsent(id) {
+    return this.#known.get(id)?.absentMs !== undefined;
+  }
+
+  /** Whether it has named its namespaces, without this one. @param {string} id @param {string | undefined} nsp */
+  lacks(id, nsp) {
+    return nsp !== undefined && this.#known.get(id)?.namespaces?.includes(nsp) === false;
+  }
+
+  /** @param {string} id @param {string[] | undefined} namespaces */
+  setNamespaces(id, namespaces) {
+    if (this.#known.has(id)) this.#known.get(id).namespaces = Array.isArray(namespaces) ? namespaces : undefined;
   }
 
   /**
@@ -65,7 +81,7 @@ export class Servers {
     for (const [id, { client, node }] of present) {
       const known = this.#known.get(id);
       if (!id || id === this.#ownId || (known?.node === node && known.absentMs === undefined)) continue;
-      this.#known.set(id, { client, node });
+      this.#known.set(id, { client, node, namespaces: known?.namespaces });
       appeared.push(id);
     }
     for (const [id, peer] of this.#known) {
@@ -90,7 +106,7 @@ export class Servers {
     this.#closed.delete(id);
     if (!isClosed) return;
     if (this.#closed.add(id).size > CLOSED_MAX) this.#closed.delete(this.#closed.values().next().value);
-    if (this.#known.get(id)?.absentMs !== undefined) this.#forget(id);
+    if (this.isAbsent(id)) this.#forget(id);
   }
 
   /** @param {number} ms For so long presence has been current. @param {boolean} isSettled See Presence. */
@@ -104,19 +120,14 @@ export class Servers {
     }
   }
 
-  /** Reports it once for each failure. @param {string} id */
+  /** Reports a server that is not connected, once for each failure. @param {string} id */
   leftOut(id) {
     const peer = this.#known.get(id);
-    if (!peer || peer.isReported) return;
+    if (!this.isAbsent(id) || peer.isReported) return;
     peer.isReported = true;
     this.#listener.report(
-      `the server ${id}, last seen at the node ${peer.node}, does not answer. Requests leave out its clients until it does`,
+      `the server ${id}, last seen at the node ${peer.node}, is not connected. Requests leave out its clients until it returns`,
     );
-  }
-
-  /** @param {string} id */
-  answered(id) {
-    if (this.#known.has(id)) this.#known.get(id).isReported = false;
   }
 
   /** Forgets all servers, because nobody watches presence any more. */

@@ -32,7 +32,7 @@ export async function findSession(member, nsp, pid, position) {
   const { log, settings } = member;
   const began = performance.now();
   let isSynced = false; // all that the other servers had sent is here, unless they cannot be reached
-  const synced = member.read({ type: 'sync' }).then(() => (isSynced = true));
+  const synced = Promise.allSettled([member.read({ type: 'sync' })]).then(() => (isSynced = true));
   for (;;) {
     const session = log.session(nsp, pid);
     const waitedMs = performance.now() - began;

@@ -15,7 +15,6 @@ const ignored = new Set();
  * @property {Pick<import('./index.js').Options, 'discover' | 'urls' | 'stay' | 'token'>} connection
  * @property {string} channel
  * @property {number} timeoutMs
- * @property {boolean} isStrict The option `strictRequests`.
  * @property {number} retentionMs
  * @property {number | undefined} disconnectionMs How long a session can be recovered. Undefined without recovery.
  * @property {(text: string, cause?: unknown) => void} report Tells the application of an error.
@@ -34,7 +33,7 @@ export function settingsOf(options, disconnectionMs) {
     token,
     channel,
     requestsTimeout,
-    strictRequests = false,
+    strictRequests = true,
     retention = Math.max(RETENTION_MS, (disconnectionMs ?? 0) + 3 * CLOCK_ERROR_MS),
     onError = (/** @type {Error} */ error) => console.error(error.message),
     ...others
@@ -47,8 +46,11 @@ export function settingsOf(options, disconnectionMs) {
     );
   }
   if (typeof onError !== 'function') throw new TypeError('inkmesh-socketio: onError must be a function');
-  if (typeof strictRequests !== 'boolean')
-    throw new TypeError('inkmesh-socketio: strictRequests must be true or false');
+  if (strictRequests !== true) {
+    throw new TypeError(
+      'inkmesh-socketio: requests always reject where they do with Redis. Remove `strictRequests`, and catch their errors',
+    );
+  }
   for (const [name, value] of Object.entries(others)) {
     if (PREFIXES.includes(name) && channel === undefined && value && value !== 'socket.io')
       throw new TypeError(`inkmesh-socketio: there is no option \`${name}\`. \`channel\` keeps applications apart`);
@@ -61,7 +63,6 @@ export function settingsOf(options, disconnectionMs) {
     connection: { discover, urls, stay, token },
     channel: checkChannel(channel === undefined ? 'socket.io' : channel),
     timeoutMs: checkDuration('requestsTimeout', requestsTimeout || 5_000, 1),
-    isStrict: strictRequests,
     retentionMs: checkDuration('retention', retention, leastRetention),
     disconnectionMs,
     report(text, cause) {

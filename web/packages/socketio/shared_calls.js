@@ -1,6 +1,6 @@
 const WAIT_MS_MAX = 500;
 
-/** @template T @typedef {(deadline: number) => Promise<T>} Call Its deadline is by performance.now(). */
+/** @template T @typedef {() => Promise<T>} Call */
 
 /**
  * Lets equal requests that only read share their answers. While one is under way, further callers wait and share the next one. So nobody
@@ -13,7 +13,7 @@ export class SharedCalls {
   #waiting = new Map();
   #limitMs;
 
-  /** @param {number} limitMs The time limit of each caller, which includes its wait. */
+  /** @param {number} limitMs The time limit of a call, of which a caller waits a tenth at most. */
   constructor(limitMs) {
     this.#limitMs = limitMs;
   }
@@ -21,14 +21,13 @@ export class SharedCalls {
   /** @template T @param {string} key @param {Call<T>} call @returns {Promise<T>} */
   run(key, call) {
     if (this.#waiting.has(key)) return this.#waiting.get(key).result;
-    const deadline = performance.now() + this.#limitMs;
-    if (!this.#running.has(key)) return this.#start(key, () => call(deadline));
+    if (!this.#running.has(key)) return this.#start(key, call);
     let start;
     const result = new Promise((resolve) => {
       start = () => {
         clearTimeout(timer);
         this.#waiting.delete(key);
-        resolve(this.#start(key, () => call(deadline)));
+        resolve(this.#start(key, call));
       };
     });
     const timer = setTimeout(start, Math.min(WAIT_MS_MAX, this.#limitMs / 10));
@@ -41,7 +40,7 @@ export class SharedCalls {
     for (const { start } of this.#waiting.values()) start();
   }
 
-  /** @template T @param {string} key @param {() => Promise<T>} call */
+  /** @template T @param {string} key @param {Call<T>} call */
   #start(key, call) {
     const result = call().finally(() => {
       if (this.#running.get(key) !== result) return;

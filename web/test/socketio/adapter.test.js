@@ -374,8 +374,7 @@ test('a cluster with tokens', async (t) => {
   stranger.emit('event', 'own');
   await arrived([own], 'own');
   await reported(/refuse the option `token`: /);
-  assert.equal((await stranger.fetchSockets()).length, 1);
-  await reported(/leave out all other servers.*refuse the option `token`/);
+  await assert.rejects(stranger.fetchSockets(), /no list of the others.*refuse the option `token`/);
 
   let isValid = false;
   const late = await application.serve(guarded.nodes[0], { token: () => (isValid ? token('write') : 'invalid') });

@@ -6,7 +6,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import { after, before, test } from 'node:test';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
-import { run, until } from '../../../tests/e2e/support/process.mjs';
+import { run, sleep, until } from '../../../tests/e2e/support/process.mjs';
 import { Relay } from '../../../tests/e2e/support/relay.mjs';
 import { makeCertificate, startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Wire } from '../../../tests/e2e/support/wire.mjs';
@@ -163,20 +163,23 @@ test('a listener or a client that does not acknowledge is a timeout, as with Red
     const found = await errorOf(hasty.serverSideEmitWithAck('ask'));
     return found?.responses.length === 1 && found;
   });
-  assert.deepEqual([error.message, error.responses], ['timeout reached: missing 1 responses', ['a']]);
+  const message = `timeout reached: missing 1 responses, of ${b.of('/').adapter.uid}`;
+  assert.deepEqual([error.message, error.responses], [message, ['a']]);
   await until('a call fails', () => errorOf(hasty.to(client.id).timeout(500).emitWithAck('ignored')));
 });
 
-test('a request does not fail if a failover has used up some of its time', async (t) => {
-  const { application, a, b } = await twoServers(t);
+test('a request does not fail if a failover has used up its time', async (t) => {
+  const { application, client } = await twoServers(t);
   const relay = await Relay.listen(0, cluster.nodes[0].port);
   t.after(() => relay.close());
   const http = `http://127.0.0.1:${relay.server.address().port}`;
-  const asker = await application.serve({ http }, { stay: true, requestsTimeout: 2_000 });
+  const asker = await application.serve({ http }, { stay: true, requestsTimeout: 1_000 });
   await application.acquainted(application.servers);
-  for (const io of [a, b]) io.on('ask', () => {});
-  relay.reset();
-  assert.deepEqual(await asker.serverSideEmitWithAck('ask'), []);
+  relay.cut();
+  const asking = asker.allSockets();
+  await sleep(1_200);
+  relay.heal();
+  assert.deepEqual(await asking, new Set([client.id]));
   await asker.close();
 });
 
@@ -212,22 +215,34 @@ test('a server of the last release reaches the clients of a current one, also wi
   assert.deepEqual(await old.timeout(60_000).emitWithAck('ask'), ['here']);
 });
 
-test('a server that hangs is left out of each kind of request, also with a short limit', async (t) => {
-  const { application, a, b, client } = await twoServers(t);
+test('a server that hangs makes the requests of its own namespaces fail, and no others', async (t) => {
+  const { application, a, b } = await twoServers(t);
   const hasty = await application.serve(cluster.nodes[0], { requestsTimeout: 500 });
-  const hanging = await Wire.open(cluster.urls[2], { hello: 'socketio:it_hangs.2', token: application.options.token });
-  t.after(() => hanging.close());
-  hanging.send({ type: 'subscribe', id: 1, channel: application.channel });
-  await until('it counts', async () => (await hasty.of('/').adapter.serverCount()) === 4);
-  for (const one of [a, b, client]) one.on('ask', (answer) => answer('here'));
-  // On a busy machine, the other servers can be too slow for these limits.
-  const finds = (count, call) => until(`${call}`, async () => (await call()).length === count);
-  await Promise.all([
-    finds(1, () => hasty.fetchSockets()),
-    finds(2, () => hasty.serverSideEmitWithAck('ask')),
-    finds(1, () => a.timeout(500).emitWithAck('ask')),
-  ]);
-  assert.match(application.errors.join(), /the server it_hangs, last seen at the node ws3/);
+  const relay = await Relay.listen(0, cluster.nodes[2].port);
+  t.after(() => relay.close());
+  const hanging = await application.serve({ http: `http://127.0.0.1:${relay.server.address().port}` }, { stay: true });
+  await application.acquainted(application.servers);
+  for (const io of application.servers) io.on('ask', (answer) => answer('here'));
+  for (const io of [a, b, hasty]) io.of('/other');
+  hanging.of('/late');
+  await hanging.serverSideEmitWithAck('ask');
+  const client = await application.connect(b, '/other');
+  client.on('ask', (answer) => answer('here'));
+  relay.stall();
+  try {
+    await Promise.all([
+      assert.rejects(hasty.in('room').fetchSockets(), new RegExp(hanging.of('/').adapter.uid)),
+      assert.rejects(hasty.of('/late').fetchSockets(), /timeout reached/),
+      assert.rejects(hasty.serverSideEmitWithAck('ask'), /timeout reached/),
+      assert.rejects(a.to('room').timeout(500).emitWithAck('ask'), /timed out/),
+      // On a busy machine, the other servers can be too slow for these limits.
+      until('the sockets are found', async () => (await hasty.of('/other').allSockets()).has(client.id)),
+      until('the client acknowledges', async () => (await a.of('/other').timeout(500).emitWithAck('ask')).length === 1),
+    ]);
+  } finally {
+    relay.heal();
+    await hanging.close();
+  }
 });
 
 test('the adapter of the last release still works, and its sessions and events are recovered after a deploy', async (t) => {

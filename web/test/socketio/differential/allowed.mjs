@@ -34,8 +34,8 @@ export function valuesFor(parser) {
   };
 }
 
-// 7. Requests leave out a server before it is `ready`, so scripts wait for that. During a fault they may leave out servers that they
-//    report, and acknowledgements may be late. The comparison with Redis has the exact rules.
+// 7. Requests leave out a server before it is `ready`, so scripts wait for that. During a fault they may time out, or leave out
+//    servers that are not connected, which they report. The comparison with Redis has the exact rules.
 export const isLeftOutReport = (error) => /leave out/.test(error.message);
 export const isPartOf = (expected, actual) =>
   Array.isArray(actual) && actual.every((one) => expected.some((other) => isDeepStrictEqual(one, other)));

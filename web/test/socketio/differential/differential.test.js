@@ -15,8 +15,7 @@ import { play } from './stage.mjs';
 /** What each kind of request finds while server 2 hangs, returns and dies. Server 0 has a short limit, and server 1 a long one. */
 async function outcomesOfAFailingServer(fleet) {
   const limitsMs = [1_000, 60_000, 60_000];
-  for (const requestsTimeout of limitsMs)
-    await fleet.start({ release: 'current', requestsTimeout, more: { strictRequests: true } });
+  for (const requestsTimeout of limitsMs) await fleet.start({ release: 'current', requestsTimeout });
   for (const index of limitsMs.keys()) await fleet.connect(index, [['room']]);
   const counts = (index, count) =>
     until(
@@ -49,7 +48,7 @@ async function outcomesOfAFailingServer(fleet) {
 }
 
 // It comes first, because a timer of the Redis adapter keeps the process alive for the long limit.
-test('with strictRequests, a request rejects where it does with Redis', async (t) => {
+test('a request rejects where it does with Redis', async (t) => {
   const [cluster, redis] = await Promise.all([Cluster.start(), startRedis()]);
   const fleets = [new OnRedis(redis.port, 'strict'), new OnInkmesh(cluster, 'strict')];
   t.after(() =>

@@ -54,7 +54,7 @@ await Promise.all(Array.from({ length: clusters }, work));
 
 if (isRedis) {
   console.log(`${tally.calls} calls. ${tally.better} failed only with Redis.`);
-  console.log(`With a short limit, ${tally.partial} left out a living server, and ${tally.late} timed out.`);
+  console.log(`${tally.late} timed out only here, and ${tally.partial} of the last release left out a living server.`);
   console.log(`${tally.unknown} were made by a starting server while all others were reconnecting, and found nobody.`);
 } else if (failed.length > 0 && !values['no-shrink']) {
   const { script, failure } = await shrink(...failed[0]);

@@ -105,12 +105,11 @@ export class OnInkmesh extends Fleet {
     Object.assign(this, { cluster, channel });
   }
 
-  /** `more`: further options of the adapter. */
-  async adapterOf(server, { release, requestsTimeout, more }) {
+  async adapterOf(server, { release, requestsTimeout }) {
     server.relays = await Promise.all(this.cluster.nodes.map(({ port }) => Relay.listen(0, port)));
     const urls = server.relays.map((relay) => `http://127.0.0.1:${portOf(relay)}`);
     const onError = ({ message }) => server.errors.push(message);
-    const options = { urls, channel: this.channel, requestsTimeout, onError, ...more };
+    const options = { urls, channel: this.channel, requestsTimeout, onError };
     const adapter = adapters[release].createAdapter(options);
     server.ready = () => adapter.ready;
     server.close = () => server.io.close();

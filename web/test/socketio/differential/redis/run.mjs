@@ -2,6 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { PATIENCE_MS, sleep, until, within } from '../../../../../tests/e2e/support/process.mjs';
+import { GRACE_MS } from '../../../../packages/socketio/requests.js';
+import { isTimeout } from '../allowed.mjs';
 import { Difference } from '../ledger.mjs';
 import { OnInkmesh, OnRedis } from './fleet.mjs';
 import { USUAL_MS } from './script.mjs';
@@ -34,10 +36,11 @@ const outcomeOf = (promise) =>
 export class Run {
   /** The first one: {kind, message, step}. */
   failure;
-  /** Of each server in both fleets: {options, changes, startedIn}, and `isDead`. A change is its start, its first clients or its death. */
+  /** Of each server in both fleets: {options, changes, startedIn}, and `isDead` with `diedAt`. A change is its start, its first clients or its death. */
   #servers = [];
   #pending = [];
   #events = [];
+  #hasOutage = false;
 
   constructor(script, stage) {
     const name = `socket.io.${randomUUID()}`;
@@ -52,6 +55,7 @@ export class Run {
   }
 
   onset() {
+    this.#hasOutage = true;
     return this.#steps('onset', 0);
   }
 
@@ -109,7 +113,7 @@ export class Run {
 
   #kill(index, how) {
     for (const fleet of this.fleets) fleet.kill(index, how);
-    this.#servers[index].isDead = true;
+    Object.assign(this.#servers[index], { isDead: true, diedAt: performance.now() });
     ++this.#servers[index].changes;
   }
 
@@ -124,36 +128,46 @@ export class Run {
     const changes = this.#servers.map((server) => server.changes);
     const [theirs, ours] = this.fleets.map((fleet) => outcomeOf(CALLS[call.type](fleet.servers[index], call, fleet)));
     // Timers fire in order, so a busy machine cannot make these two end before that of the call.
-    const late = sleep(limitMs).then(() => sleep(500));
+    const late = (ms) => sleep(ms).then(() => sleep(500));
+    const graceMs = call.type === 'emitWithAck' ? 0 : GRACE_MS;
+    const followsDeath = this.#servers.some(({ diedAt }) => performance.now() < diedAt + 1_000);
     const judge = ([expected, actual]) => {
       const isSteady = (name) => changes[parseInt(name)] === this.#servers[parseInt(name)].changes;
-      if (!this.#servers[index].isDead) this.#judge({ ...call, index, limitMs, isSteady }, expected, actual);
+      if (!this.#servers[index].isDead)
+        this.#judge({ ...call, index, limitMs, isSteady, followsDeath }, expected, actual);
     };
-    const judged = Promise.all([theirs, ours].map((outcome) => Promise.race([outcome, late]))).then(judge);
+    const judged = Promise.all([
+      Promise.race([theirs, late(limitMs)]),
+      Promise.race([ours, late(limitMs + graceMs)]),
+    ]).then(judge);
     this.#pending.push(judged.catch((error) => this.fail(error, this.script.steps.indexOf(step))));
   }
 
   /** `isSteady`: whether the server of a name has stayed as it was during the call. */
-  #judge({ type, index, limitMs, to, answerMs, isSteady }, expected, actual) {
+  #judge({ type, index, limitMs, to, answerMs, isSteady, followsDeath }, expected, actual) {
     const { tally, isStrict } = this.stage;
     const show = (outcome) => outcome?.error?.message ?? `[${outcome?.names}]`;
     const differs = (kind) =>
       new Difference(`${type} ${kind}`, `with Redis ${show(expected)}, but at server ${index} ${show(actual)}`);
     ++tally.calls;
     if (!actual) throw differs('hangs');
+    const areAllSteady = this.#servers.every((_, i) => isSteady(i));
+    if (actual.error && !isTimeout(actual.error)) throw differs('fails');
     if (!expected || expected.error) {
       if (!actual.error) ++tally.better;
-      else if (!actual.names) throw differs('fails too, although it never should');
       // A client or listener that never answers is an error, as with Redis, unless `onError` is told of a failure.
       const isSilent = type.endsWith('WithAck') && answerMs === undefined && ['all', 'own'].includes(to);
-      if (isSilent && !actual.error && this.#servers.every((_, i) => isSteady(i) && !this.#servers[i].isDead))
+      if (isSilent && !actual.error && areAllSteady && !this.#servers.some(({ isDead }) => isDead))
         if (this.fleets[1].servers[index].errors.length === 0) throw differs('hides a timeout');
       return;
     }
     const missing = expected.names.filter((name) => isSteady(name) && !actual.names?.includes(name));
     if (actual.error) {
-      // Acknowledgements can be late for a short limit, and a process that stalls can miss the moment to leave out a server.
-      if (!actual.names || (isStrict && (missing.length === 0 || limitMs >= USUAL_MS))) throw differs('rejects');
+      // A short limit can end before anybody has noticed that a node has failed, and a broadcast cannot outlast a failover.
+      // A server that dies during the call may have answered through Redis, and a busy machine notices a death late.
+      const isTooShort = limitMs < USUAL_MS || type === 'emitWithAck';
+      const isExcused = isStrict ? isTooShort && this.#hasOutage : isTooShort || followsDeath;
+      if (areAllSteady && !isExcused) throw differs('rejects');
       ++tally.late;
       return;
     }
@@ -167,7 +181,9 @@ export class Run {
       ++tally.unknown;
       return;
     }
-    if (missing.length > 0 && limitMs >= USUAL_MS && isStrict) throw differs('is incomplete');
+    // The last release leaves out the servers that miss a short limit.
+    const isLenient = this.#servers[index].options.release === 'last' && limitMs < USUAL_MS;
+    if (missing.length > 0 && isStrict && !isLenient) throw differs('is incomplete');
     if (missing.length > 0) ++tally.partial;
   }
 
