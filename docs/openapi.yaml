@@ -18,8 +18,8 @@ info:
     - **`HEAD`** works wherever `GET` does.
     - **`OPTIONS`** at any path answers a CORS preflight with 204, and any other request as `GET /readyz` does.
     - **A body** has a `Content-Length` or is chunked. It must not be compressed, partial or a form. JSON bodies may have any other `Content-Type`.
-    - **Unknown parameters and fields** are ignored. A few get 400, because ignoring them would mislead: `dry_run` on a write, a filter on a
-      deletion, or `offset` on a history. protocol.md lists them.
+    - **An unknown or repeated parameter or field** gets 400, except at pages, Yjs sockets and health checks. Names that begin with `x_` or
+      `x-`, and `_`, are free.
     - **Conditions.** A `GET` evaluates `If-None-Match` (304), and `If-Match` (412) if its answer has an `ETag`. A write with a condition that
       could forbid it gets 400 and changes nothing.
     - **Long answers** are compressed for clients that send `Accept-Encoding: gzip`.
@@ -64,8 +64,7 @@ paths:
       summary: Read a page of a drawing's strokes
       description: |
         Needs `read`. Without `cursor`, `since` and `last` the page starts at the first stroke. While `more` is true, ask again with the
-        page's `cursor`. A channel that nobody has drawn on has an empty history. An invalid `last` or `removed` is ignored, and so is a
-        `last` beside `since`.
+        page's `cursor`. A channel that nobody has drawn on has an empty history. A `cursor` overrides `last`.
 
         To scroll back, begin with `last` and `plain=1`. Then ask any node with `last` and the page's `before`, until that is null.
         These pages have only the strokes to show, oldest first.
@@ -941,6 +940,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Status"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504":
@@ -962,6 +962,7 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         default: {$ref: "#/components/responses/OtherError"}
@@ -978,6 +979,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/DiskCheck"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         default: {$ref: "#/components/responses/OtherError"}
@@ -992,6 +994,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/DiskCheck"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         default: {$ref: "#/components/responses/OtherError"}
@@ -1536,7 +1539,7 @@ components:
           description: Lets the signal replace queued ones with the same client, channel and key.
         to:
           $ref: "#/components/schemas/Client"
-          description: The full name of the only subscriber that gets the signal.
+          description: The full name of the only subscriber that gets the signal. Leave it out to reach everybody, because null gets 400.
     AcceptedSignal:
       type: object
       required: [channel]

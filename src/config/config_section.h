@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/nearest_word.h"
 #include "config/config_numbers.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"

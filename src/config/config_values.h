@@ -57,7 +57,4 @@ std::optional<std::uint64_t> parse_whole(std::string_view text);
 /// Parses a number with the unit B, KiB, MiB, GiB or TiB, such as "64GiB".
 std::optional<std::uint64_t> parse_size(std::string_view text);
 
-/// The known word that is most similar to a mistyped one; empty if none is similar.
-std::string nearest(std::string_view word, const std::vector<std::string>& known);
-
 }  // namespace inkmesh::config

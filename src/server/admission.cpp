@@ -102,6 +102,7 @@ std::optional<HttpResponse> Admission::admit_websocket(const ClientProtocol* pro
   if (protocol == nullptr) return http_error(404, "WebSocket connections are made to " + shard_.paths());
   if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
   if (auto refusal = refusal_of_fields(request_, protocol->endpoint().subprotocol)) return refusal;
+  if (auto refusal = refusal_of_query(reader_.route(), request_.get_uri())) return refusal;
   if (const auto reason = std::atomic_load(&shard_.shared().refusal)) return http_error(503, *reason);
   if (shard_.tokens() != nullptr && !shard_.tokens()->knows_revocations())
     return http_error(503, access::kRevocationsUnknown);
@@ -191,6 +192,7 @@ std::optional<HttpResponse> Admission::answer_by_route(const Route& route, HttpR
   if (auto refusal = check_token(route, asked)) return refusal;
   if (!std::holds_alternative<ServerAnswer>(route.handler)) return std::nullopt;
   if (!route.takes(asked.method)) return wrong_method(shard_.shared().settings.routes, route);
+  if (auto refusal = refusal_of_query(route, asked.target)) return refusal;
   if (page != nullptr) return *page;
   return route.is_answered_by(ServerAnswer::welcome) ? shard_.events_protocol().welcome(asked) : healthy();
 }

@@ -114,7 +114,9 @@ std::string parameter_of(std::string_view target, std::string_view name) {
   if (mark == std::string_view::npos) return {};
   for (std::string_view query = target.substr(mark + 1); !query.empty();) {
     const QueryParameter parameter = take_parameter(query);
-    if (parameter.name == name) return parameter.value.value_or(std::string());
+    std::string decoded;
+    append_percent_decoded(decoded, parameter.name);
+    if (decoded == name) return parameter.value.value_or(std::string());
   }
   return {};
 }

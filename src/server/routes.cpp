@@ -41,8 +41,7 @@ HttpAction not_found(HttpRequest& /*request*/, const RouteAddress& /*address*/) 
 
 /// Returns the refusal of an address that cannot be read.
 std::optional<HttpResponse> read_address(const Route& route, HttpRequest& request, RouteAddress& address) {
-  const auto [path, query] = split_target(request.target);
-  address.query = query;
+  const std::string_view path = split_target(request.target).first;
   bool is_valid = true;
   const auto decode = [&](std::string_view segment) {
     is_valid = append_percent_decoded(address.parameters.emplace_back(), segment) && is_valid;
@@ -83,8 +82,10 @@ std::optional<HttpResponse> check_right(const Route& route, const HttpRequest& r
   return request.denied(verb, needed.object != nullptr ? needed.object : route.pattern);
 }
 
-HttpAction call(const Route& route, HttpRequest& request, const RouteAddress& address) {
+HttpAction call(const Route& route, HttpRequest& request, RouteAddress& address) {
   try {
+    address.query = QueryParameters(split_target(request.target).second, route.fields);
+    check_body(request.body, route.fields);
     return std::get<ReadRequest>(route.handler)(request, address);
   } catch (const BadRequest& error) {
     return http_error(400, error.what());
@@ -93,7 +94,7 @@ HttpAction call(const Route& route, HttpRequest& request, const RouteAddress& ad
 
 }  // namespace
 
-const Route kNoRoute{"", "", kAnyone, TokenFrom::header, kRequestBody, not_found};
+const Route kNoRoute{"", "", kAnyone, TokenFrom::header, kRequestBody, wire::takes::kAnything, not_found};
 
 const Route& find_route(const Routes& routes, std::string_view method, std::string_view target) {
   const std::string_view path = split_target(target).first;
@@ -118,6 +119,15 @@ HttpResponse wrong_method(const Routes& routes, const Route& route) {
 std::optional<HttpResponse> refusal_without_sign_in(const HttpRequest& request) {
   if (request.tokens != nullptr && request.tokens->sign_in()) return std::nullopt;
   return http_error(409, "this cluster signs no tokens and links: its cluster file has no auth.sign_in");
+}
+
+std::optional<HttpResponse> refusal_of_query(const Route& route, std::string_view target) {
+  try {
+    static_cast<void>(QueryParameters(split_target(target).second, route.fields));
+  } catch (const BadRequest& error) {
+    return http_error(400, error.what());
+  }
+  return std::nullopt;
 }
 
 HttpAction dispatch(const Routes& routes, HttpRequest&& request) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,16 +16,17 @@
 #include "server/http_messages.h"
 #include "server/limits.h"
 #include "server/refusal_texts.h"
+#include "server/request_input.h"
 
 namespace inkmesh::server {
 
 struct Endpoint;
 
-/// What the target of a request says. The views point into that target.
+/// What the target of a request says. `rest` points into that target.
 struct RouteAddress {
   std::vector<std::string> parameters;  ///< for each `{name}` of the pattern, decoded
   std::string_view rest;                ///< for the `*` at the pattern's end, not decoded
-  std::string_view query;
+  QueryParameters query;
   Channel drawing;   ///< on which the caller has the route's right; empty: the route is for no drawing
   std::string room;  ///< of that drawing, if the address names it so
 };
@@ -81,7 +83,7 @@ struct BodyLimit {
 
 constexpr BodyLimit kRequestBody{{kFrameBytesMax, "the limit for a request"}};
 
-/// Reads a request whose caller has the route's right. It has no state, and runs on the loop's thread. May throw BadRequest.
+/// Reads a request whose caller has the route's right, and whose names the route knows. It has no state, and runs on the loop's thread. May throw BadRequest.
 using ReadRequest = HttpAction (*)(HttpRequest&, const RouteAddress&);
 /// Answers that the server gives itself, even while the loop is busy. A path for which `page` has no file has no route.
 enum class ServerAnswer { health, welcome, page };
@@ -109,6 +111,8 @@ struct Route {
   RouteRight right;
   TokenFrom token;
   BodyLimit body;
+  /// The names that a request may have. There is no default, so a route without them does not compile.
+  std::reference_wrapper<const wire::RequestFields> fields;
   Handler handler;
   unsigned flags = 0;
 
@@ -144,7 +148,10 @@ HttpResponse wrong_method(const Routes& routes, const Route& route);
 /// The 409 for routes that need `auth.sign_in`. Nothing: the cluster has it.
 std::optional<HttpResponse> refusal_without_sign_in(const HttpRequest& request);
 
-/// Checks the address, the method and the caller's right, in this order, and calls the handler.
+/// The 400 for an unknown or repeated parameter, for the routes that the server answers itself. Nothing: there is none.
+std::optional<HttpResponse> refusal_of_query(const Route& route, std::string_view target);
+
+/// Checks the address, the method, the caller's right and the names in query and body, in this order, and calls the handler.
 HttpAction dispatch(const Routes& routes, HttpRequest&& request);
 
 }  // namespace inkmesh::server

@@ -1,8 +1,7 @@
 // Client messages: JSON text to requests.
 //
-// There are two passes. The first one checks the whole text and finds the known fields (the last one of a repeated
-// key). The second one reads the fields of the message's type. So each error can have the request's id, even if the id
-// comes last.
+// There are two passes. JsonFields checks the whole text and finds its fields. Then the fields of the message's type are checked and
+// read. So each error can have the request's id, even if the id comes last.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -12,58 +11,16 @@
 #include "base/json_scanner.h"
 #include "base/text.h"
 #include "model/removal_marks.h"
+#include "model/timestamp_unit.h"
 #include "wire/client_codec.h"
+#include "wire/json_fields.h"
 #include "wire/readable.h"
-#include "wire/unsupported_parts.h"
 
 namespace inkmesh::wire {
 namespace {
 
-enum Field : std::size_t {
-  type,
-  id,
-  channel,
-  cursor,
-  since,
-  live,
-  last_strokes,
-  op,
-  data,
-  retry,
-  replace,
-  client,
-  token,
-  signal_key,
-  removes,
-  user_name,
-  user_color,
-  signal_to,
-  field_count
-};
-
-constexpr std::array<std::string_view, field_count> kFieldNames = {
-    "type",  "id",      "channel", "cursor", "since", "live",    "last", "op",    "data",
-    "retry", "replace", "client",  "token",  "key",   "removes", "name", "color", "to"};
-
-static_assert(kDataDepthMax <= 64);
-
-using Slices = std::array<JsonSlice, field_count>;
-
-Field field_of(std::string_view name) {
-  std::size_t i = 0;
-  // The first letter saves most calls of memcmp().
-  while (i < field_count && (name.empty() || kFieldNames[i].front() != name.front() || kFieldNames[i] != name))
-    ++i;
-  return static_cast<Field>(i);
-}
-
-/// The field with this key; `field_count`: unknown.
-Field field_of_key(std::string_view quoted) {
-  const Field field = field_of(quoted.substr(1, quoted.size() - 2));
-  if (field != field_count || json_plain(quoted)) return field;
-  const auto name = json_unescape(quoted);
-  return name ? field_of(*name) : field_count;
-}
+/// A name in request_fields.h.
+using Field = std::string_view;
 
 /// Plain decimal digits up to kNumberMax; nothing for a sign, a fraction, an exponent or more.
 std::optional<std::uint64_t> whole_number(const JsonSlice& slice) {
@@ -79,39 +36,6 @@ std::optional<std::string> text_of(const JsonSlice& slice) {
   if (slice.kind != JsonKind::string) return std::nullopt;
   if (const auto text = json_plain(slice.text)) return std::string(*text);
   return json_unescape(slice.text);
-}
-
-/// True for a list that has the name of a client.
-bool lists_a_client(const JsonSlice& slice) {
-  JsonScanner list(slice.text, static_cast<unsigned>(kDataDepthMax));
-  if (slice.kind != JsonKind::array || !list.begin_array()) return false;
-  for (JsonSlice element; list.next_element() && list.value(element);) {
-    if (valid_client(text_of(element).value_or(std::string()))) return true;
-  }
-  return false;
-}
-
-std::string json_fault(const JsonScanner& scanner) {
-  return "not valid JSON at byte " + std::to_string(scanner.fault_at()) + ": " + scanner.fault();
-}
-
-/// Finds the fields. Returns the error in the text, or an empty string.
-std::string scan(std::string_view text, Slices& slices) {
-  JsonScanner scanner(text, static_cast<unsigned>(kDataDepthMax));
-  if (!scanner.begin_object()) return json_fault(scanner);
-  std::string_view key;
-  while (scanner.next_member(key)) {
-    const Field field = field_of_key(key);
-    JsonSlice slice;
-    if (!scanner.value(slice)) {
-      if (!scanner.too_deep()) return json_fault(scanner);
-      const std::string what = field == field_count ? "a value" : std::string(kFieldNames[field]);
-      return what + " is nested deeper than " + std::to_string(kDataDepthMax) + " levels";
-    }
-    if (field != field_count) slices[field] = slice;
-  }
-  if (scanner.fault() != nullptr || !scanner.end()) return json_fault(scanner);
-  return {};
 }
 
 /// Reads a cursor. Returns the error in it, or an empty string.
@@ -135,6 +59,10 @@ std::string scan_cursor(std::string_view text, Cursor& out) {
     seqs.emplace_back(std::move(*origin), *seq);
   }
   if (scanner.fault() != nullptr || !scanner.end()) return std::string(expected);
+  std::sort(seqs.begin(), seqs.end());
+  const auto repeated =
+      std::adjacent_find(seqs.begin(), seqs.end(), [](const auto& a, const auto& b) { return a.first == b.first; });
+  if (repeated != seqs.end()) return "cursor has " + repeated->first + " twice";
   out = Cursor(std::move(seqs));
   return {};
 }
@@ -186,43 +114,31 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
 /// Reads the fields of one message, and keeps the first error.
 class Reader {
  public:
-  explicit Reader(std::string_view text) : text_(text) {
-    if (std::string fault = scan(text, slices_); !fault.empty()) fail(ErrorCode::bad_message, std::move(fault));
+  explicit Reader(std::string_view text) : fields_(text) {
+    if (!fields_.syntax_error().empty()) fail(ErrorCode::bad_message, fields_.syntax_error());
   }
 
+  bool has_only(const RequestFields& allowed) {
+    std::string error = fields_.name_error(allowed);
+    return error.empty() || fail(ErrorCode::bad_message, std::move(error));
+  }
   bool has(Field field) const {
-    return !slices_[field].absent();
+    return !fields_[field].absent();
   }
   /// Serializers of typed languages write null or an empty map for a field that is not set, and PHP an empty list.
   void treat_empty_as_absent(Field field) {
-    const JsonSlice& value = slices_[field];
-    if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") slices_[field] = {};
+    const JsonSlice value = fields_[field];
+    if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") fields_.clear(field);
   }
   void treat_null_as_absent(Field field) {
-    if (slices_[field].kind == JsonKind::null) slices_[field] = {};
+    if (fields_[field].kind == JsonKind::null) fields_.clear(field);
   }
-  /// Up to release 0.3.0 a signal's `to` had no meaning, so a value that names no client, such as null or a point, is ignored.
+  /// Also null is refused: it may come from a failed lookup, and the signal would go to everybody.
   bool recipient(std::string& out) {
-    const JsonSlice& value = slices_[signal_to];
-    // Ignoring it would send the signal to everybody.
-    if (lists_a_client(value)) return wrong(signal_to, "the name of one client, not a list");
-    if (std::string text = text_of(value).value_or(std::string()); valid_client(text)) out = std::move(text);
-    return true;
-  }
-  /// Fails if a field asks for less than the permanent deletion of everything.
-  bool deletes_everything() {
-    JsonScanner scanner(text_, static_cast<unsigned>(kDataDepthMax));
-    scanner.begin_object();
-    std::string_view key;
-    for (JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-      const std::string field = json_unescape(key).value_or(std::string());
-      if (!field_misleads(CallKind::deletion_message, field, value)) continue;
-      constexpr std::size_t shown_bytes_max = 24;
-      const std::string shown = field.substr(0, std::min(field.find('['), shown_bytes_max));
-      return fail(ErrorCode::bad_message,
-                  "delete does not support " + shown + ": it always deletes the whole drawing. Nothing was done");
-    }
-    return true;
+    if (!has("to")) return true;
+    out = text_of(fields_["to"]).value_or(std::string());
+    return valid_client(out) ||
+           wrong("to", "the name of one client, as presence lists it. Leave it out to send the signal to everybody");
   }
   bool good() const {
     return !error_;
@@ -233,7 +149,7 @@ class Reader {
     error_.emplace();
     error_->code = code;
     error_->message = std::move(message);
-    if (has(id)) error_->id = whole_number(slices_[id]);
+    error_->id = whole_number(fields_["id"]);
     return false;
   }
 
@@ -251,29 +167,29 @@ class Reader {
     return fail(ErrorCode::bad_message, name(field) + " must be " + std::string(expected));
   }
 
-  bool number(Field field, std::uint64_t min, std::uint64_t& out) {
-    const auto value = has(field) ? whole_number(slices_[field]) : std::nullopt;
-    if (value && *value >= min) {
+  bool number(Field field, std::uint64_t min, std::uint64_t& out, std::uint64_t max = kNumberMax) {
+    const auto value = whole_number(fields_[field]);
+    if (value && *value >= min && *value <= max) {
       out = *value;
       return true;
     }
     const std::string expected =
-        "a whole number from " + std::to_string(min) + " to " + std::to_string(kNumberMax) + ", in digits only";
+        "a whole number from " + std::to_string(min) + " to " + std::to_string(max) + ", in digits only";
     return required(field, expected) && wrong(field, expected);
   }
 
   /// Does not change `out` if the field is absent.
   bool flag(Field field, bool& out) {
-    if (!has(field)) return true;
-    if (slices_[field].kind != JsonKind::boolean) return wrong(field, "true or false");
-    out = slices_[field].text.front() == 't';
+    const JsonSlice value = fields_[field];
+    if (value.absent()) return true;
+    if (value.kind != JsonKind::boolean) return wrong(field, "true or false");
+    out = value.text.front() == 't';
     return true;
   }
 
   bool text(Field field, std::string& out) {
-    if (!required(field, "a string")) return false;
-    auto value = text_of(slices_[field]);
-    if (!value) return wrong(field, "a string");
+    auto value = text_of(fields_[field]);
+    if (!value) return required(field, "a string") && wrong(field, "a string");
     out = std::move(*value);
     return true;
   }
@@ -285,10 +201,10 @@ class Reader {
   }
 
   bool channel_name(std::string& out) {
-    if (!required(channel, "a string")) return false;
-    if (slices_[channel].kind != JsonKind::string) return wrong(channel, "a string");
+    const JsonSlice value = fields_["channel"];
+    if (value.kind != JsonKind::string) return required("channel", "a string") && wrong("channel", "a string");
     // Half of a surrogate pair is valid JSON, but no text.
-    out = text_of(slices_[channel]).value_or(std::string());
+    out = text_of(value).value_or(std::string());
     return valid_client_channel(out) || fail(ErrorCode::bad_channel, kChannelRule);
   }
 
@@ -298,51 +214,56 @@ class Reader {
   }
 
   bool any_json(Field field, std::string& out) {
-    if (!required(field, "any JSON value")) return false;
-    if (slices_[field].text.size() > kDataBytesMax) {
+    const JsonSlice value = fields_[field];
+    if (value.absent()) return required(field, "any JSON value");
+    if (value.text.size() > kDataBytesMax) {
       return fail(ErrorCode::too_large, name(field) + " must be at most " + std::to_string(kDataBytesMax) + " bytes");
     }
-    out.assign(slices_[field].text);
+    out.assign(value.text);
     make_readable(out);
     return true;
   }
 
   /// The data of a publish, what it removes, or both.
   bool content(Publish& out) {
-    if (has(removes)) {
-      if (slices_[removes].text.size() > kRemovesBytesMax) {
+    if (has("removes")) {
+      if (fields_["removes"].text.size() > kRemovesBytesMax) {
         return fail(ErrorCode::too_large, "removes must be at most " + std::to_string(kRemovesBytesMax) + " bytes");
       }
       RangeSet named;
-      if (std::string fault = scan_removes(slices_[removes].text, named); !fault.empty()) {
+      if (std::string fault = scan_removes(fields_["removes"].text, named); !fault.empty()) {
         return fail(ErrorCode::bad_message, std::move(fault));
       }
       out.removes = std::make_shared<const RangeSet>(std::move(named));
-      if (!has(data)) return true;
+      if (!has("data")) return true;
     }
-    return any_json(data, out.data);
+    return any_json("data", out.data);
   }
 
   bool start(StartAt& out) {
     bool from_now = false;
-    if (!flag(live, from_now)) return false;
-    if (static_cast<int>(has(cursor)) + static_cast<int>(has(since)) + static_cast<int>(from_now) > 1) {
-      return fail(ErrorCode::bad_message, "only one of cursor, since and live can be given");
-    }
-    // Up to 0.4.0 `last` was ignored. So it belongs to the app unless it is a possible count, and no other field selects the start.
-    const auto count = has(last_strokes) ? whole_number(slices_[last_strokes]) : std::nullopt;
-    if (count && *count <= kLastMax && !has(cursor) && !has(since) && !from_now) {
-      out.kind = StartAt::Kind::last;
-      out.last = static_cast<std::uint32_t>(*count);
+    if (!flag("live", from_now)) return false;
+    // A cursor overrides `last`, so that a client can add it to its first request.
+    if (static_cast<int>(has("cursor") || has("last")) + static_cast<int>(has("since")) + static_cast<int>(from_now) >
+        1) {
+      return fail(ErrorCode::bad_message, "only one of cursor, since, last and live can be given");
     }
     if (from_now) out.kind = StartAt::Kind::live;
-    if (has(since)) {
+    if (has("since")) {
       out.kind = StartAt::Kind::since;
-      return number(since, 0, out.since);
+      return number("since", 0, out.since) &&
+             (!looks_like_seconds_or_ms(out.since) ||
+              wrong("since", "microseconds since 1970, but looks like seconds or milliseconds"));
     }
-    if (has(cursor)) {
+    std::uint64_t count = 0;
+    if (has("last") && !number("last", 0, count, kLastMax)) return false;
+    if (has("last") && !has("cursor")) {
+      out.kind = StartAt::Kind::last;
+      out.last = static_cast<std::uint32_t>(count);
+    }
+    if (has("cursor")) {
       out.kind = StartAt::Kind::cursor;
-      if (std::string fault = scan_cursor(slices_[cursor].text, out.cursor); !fault.empty()) {
+      if (std::string fault = scan_cursor(fields_["cursor"].text, out.cursor); !fault.empty()) {
         return fail(ErrorCode::bad_message, std::move(fault));
       }
     }
@@ -351,25 +272,24 @@ class Reader {
 
  private:
   static std::string name(Field field) {
-    return std::string(kFieldNames[field]);
+    return std::string(field);
   }
 
-  const std::string_view text_;
-  Slices slices_;
+  JsonFields fields_;
   std::optional<SendError> error_;
 };
 
 // Each function reads one type of message; false: the reader has an error.
 
 bool read(Reader& in, ClientHello& out) {
-  if (in.has(client) && !in.short_name(client, out.client.emplace())) return false;
-  if (in.has(user_name) && !in.person_text(user_name, kUserNameBytesMax, out.name)) return false;
-  if (in.has(user_color) && !in.person_text(user_color, kUserColorBytesMax, out.color)) return false;
-  return !in.has(token) || in.text(token, out.token.emplace());
+  if (in.has("client") && !in.short_name("client", out.client.emplace())) return false;
+  if (in.has("name") && !in.person_text("name", kUserNameBytesMax, out.name)) return false;
+  if (in.has("color") && !in.person_text("color", kUserColorBytesMax, out.color)) return false;
+  return !in.has("token") || in.text("token", out.token.emplace());
 }
 
 bool read(Reader& in, TokenRenewal& out) {
-  return in.number(id, 0, out.id) && in.text(token, out.token);
+  return in.number("id", 0, out.id) && in.text("token", out.token);
 }
 
 bool read(Reader& /*in*/, Ping& /*out*/) {
@@ -377,24 +297,24 @@ bool read(Reader& /*in*/, Ping& /*out*/) {
 }
 
 bool read(Reader& in, Subscribe& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.start(out.start);
+  return in.number("id", 0, out.id) && in.channel_name(out.channel) && in.start(out.start);
 }
 
 bool read(Reader& in, Unsubscribe& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel);
+  return in.number("id", 0, out.id) && in.channel_name(out.channel);
 }
 
 bool read(Reader& in, Publish& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.number(op, 1, out.op) &&
-         in.flag(retry, out.retry) && in.flag(replace, out.replaces) && in.content(out);
+  return in.number("id", 0, out.id) && in.channel_name(out.channel) && in.number("op", 1, out.op) &&
+         in.flag("retry", out.retry) && in.flag("replace", out.replaces) && in.content(out);
 }
 
 bool read(Reader& in, DeleteChannel& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.deletes_everything();
+  return in.number("id", 0, out.id) && in.channel_name(out.channel);
 }
 
 bool read_signal(Reader& in, SignalSent& out) {
-  return in.any_json(data, out.signal.data) && (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) &&
+  return in.any_json("data", out.signal.data) && (!in.has("key") || in.short_name("key", out.signal.key)) &&
          in.recipient(out.to);
 }
 
@@ -403,13 +323,13 @@ bool read(Reader& in, SignalSent& out) {
 }
 
 bool read(Reader& in, PresenceRequest& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel);
+  return in.number("id", 0, out.id) && in.channel_name(out.channel);
 }
 
 template <class Request>
-ParsedRequest read_as(Reader& in) {
+ParsedRequest read_as(Reader& in, const RequestFields& allowed) {
   Request request;
-  if (!read(in, request)) return in.take_error();
+  if (!in.has_only(allowed) || !read(in, request)) return in.take_error();
   return request;
 }
 
@@ -418,38 +338,38 @@ ParsedRequest read_as(Reader& in) {
 ParsedRequest parse_request(std::string_view text) {
   Reader in(text);
   std::string type_name;
-  if (!in.good() || !in.text(type, type_name)) return in.take_error();
+  if (!in.good() || !in.text("type", type_name)) return in.take_error();
   const std::string_view kind = type_name;
-  if (kind == "publish") return read_as<Publish>(in);
-  if (kind == "signal") return read_as<SignalSent>(in);
-  if (kind == "subscribe") return read_as<Subscribe>(in);
-  if (kind == "unsubscribe") return read_as<Unsubscribe>(in);
-  if (kind == "presence") return read_as<PresenceRequest>(in);
-  if (kind == "delete") return read_as<DeleteChannel>(in);
-  if (kind == "ping") return read_as<Ping>(in);
-  if (kind == "hello") return read_as<ClientHello>(in);
-  if (kind == "token") return read_as<TokenRenewal>(in);
-  in.wrong(type, "hello, subscribe, unsubscribe, publish, signal, presence, delete, token or ping");
+  if (kind == "publish") return read_as<Publish>(in, takes::kPublish);
+  if (kind == "signal") return read_as<SignalSent>(in, takes::kSignal);
+  if (kind == "subscribe") return read_as<Subscribe>(in, takes::kSubscribe);
+  if (kind == "unsubscribe") return read_as<Unsubscribe>(in, takes::kChannelOnly);
+  if (kind == "presence") return read_as<PresenceRequest>(in, takes::kChannelOnly);
+  if (kind == "delete") return read_as<DeleteChannel>(in, takes::kChannelOnly);
+  if (kind == "ping") return read_as<Ping>(in, takes::kPing);
+  if (kind == "hello") return read_as<ClientHello>(in, takes::kHello);
+  if (kind == "token") return read_as<TokenRenewal>(in, takes::kToken);
+  in.wrong("type", "hello, subscribe, unsubscribe, publish, signal, presence, delete, token or ping");
   return in.take_error();
 }
 
 std::variant<Publish, SendError> parse_http_publish(std::string_view channel_name, std::string_view body) {
   Reader in(body);
-  in.treat_empty_as_absent(removes);
-  in.treat_empty_as_absent(retry);
-  in.treat_empty_as_absent(replace);
+  in.treat_empty_as_absent("removes");
+  in.treat_empty_as_absent("retry");
+  in.treat_empty_as_absent("replace");
   Publish publish;
   publish.channel = channel_name;
   if (in.good() && !valid_client_channel(channel_name)) {
     in.fail(ErrorCode::bad_channel, kChannelRule);
   }
-  in.treat_null_as_absent(client);
-  in.treat_null_as_absent(op);
-  const bool has_op = in.has(client) || in.has(op);
+  in.treat_null_as_absent("client");
+  in.treat_null_as_absent("op");
+  const bool has_op = in.has("client") || in.has("op");
   // Editors that merge concurrent versions themselves always send an op.
   publish.replaces = !has_op;
-  if (in.good() && (!has_op || (in.short_name(client, publish.client) && in.number(op, 1, publish.op))) &&
-      in.flag(retry, publish.retry) && in.flag(replace, publish.replaces) && in.content(publish)) {
+  if (in.good() && (!has_op || (in.short_name("client", publish.client) && in.number("op", 1, publish.op))) &&
+      in.flag("retry", publish.retry) && in.flag("replace", publish.replaces) && in.content(publish)) {
     return publish;
   }
   SendError error = in.take_error();
@@ -459,12 +379,13 @@ std::variant<Publish, SendError> parse_http_publish(std::string_view channel_nam
 
 std::variant<SignalSent, SendError> parse_http_signal(std::string_view channel_name, std::string_view body) {
   Reader in(body);
-  in.treat_null_as_absent(client);
-  in.treat_null_as_absent(signal_key);
+  in.treat_null_as_absent("client");
+  in.treat_null_as_absent("key");
   SignalSent sent;
   sent.channel = channel_name;
   if (in.good() && !valid_client_channel(channel_name)) in.fail(ErrorCode::bad_channel, kChannelRule);
-  if (in.good() && (!in.has(client) || in.short_name(client, sent.signal.client)) && read_signal(in, sent)) return sent;
+  if (in.good() && (!in.has("client") || in.short_name("client", sent.signal.client)) && read_signal(in, sent))
+    return sent;
   SendError error = in.take_error();
   error.id.reset();
   return error;

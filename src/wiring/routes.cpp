@@ -1,5 +1,5 @@
-// Who may call what. Each row has method, pattern, right, source of the token, body limit, handler and flags: server/routes.h says what they
-// mean. docs/openapi.yaml describes the same routes, and a test holds it to this table.
+// Who may call what. Each row has method, pattern, right, source of the token, body limit, allowed names, handler and flags:
+// server/routes.h says what they mean. docs/openapi.yaml describes the same routes, and a test holds it to this table.
 #include "wiring/routes.h"
 
 #include <cstddef>
@@ -18,6 +18,7 @@ namespace inkmesh::wiring {
 const server::Routes& routes() {
   using namespace node;
   using namespace server;
+  using namespace wire::takes;
   constexpr Right read = Right::read;
   constexpr Right write = Right::write;
   constexpr Right admin = Right::admin;
@@ -37,61 +38,61 @@ const server::Routes& routes() {
   // clang-format off
   static const Routes table = {
       // The strokes of a channel.
-      {"GET",    "/channels/{channel}/strokes",               on_channel(read),  header,          kRequestBody, read_history},
-      {"POST",   "/channels/{channel}/strokes",               on_channel(write), header,          kRequestBody, read_publish},
-      {"DELETE", "/channels/{channel}/strokes/{client}/{op}", on_channel(write), header,          kRequestBody, read_removal},
-      {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, read_events, kOpensClient},
-      {"POST",   "/channels/{channel}/signals",               on_channel(write), header,          kRequestBody, read_signal},
-      {"DELETE", "/channels/{channel}",                       on_channel(admin), header,          kRequestBody, read_deletion},
-      {"GET",    "/welcome",                                  kAnyone,           header,          kRequestBody, ServerAnswer::welcome, kOpensClient},
-      {"GET",    "/ws",                                       kAnyone,           protocol,        kRequestBody, &kJsonEndpoint},
+      {"GET",    "/channels/{channel}/strokes",               on_channel(read),  header,          kRequestBody, kHistory,    read_history},
+      {"POST",   "/channels/{channel}/strokes",               on_channel(write), header,          kRequestBody, kStrokeBody, read_publish},
+      {"DELETE", "/channels/{channel}/strokes/{client}/{op}", on_channel(write), header,          kRequestBody, kNothing,    read_removal},
+      {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, kEvents,     read_events, kOpensClient},
+      {"POST",   "/channels/{channel}/signals",               on_channel(write), header,          kRequestBody, kSignalBody, read_signal},
+      {"DELETE", "/channels/{channel}",                       on_channel(admin), header,          kRequestBody, kNothing,    read_deletion},
+      {"GET",    "/welcome",                                  kAnyone,           header,          kRequestBody, kWelcome,    ServerAnswer::welcome, kOpensClient},
+      {"GET",    "/ws",                                       kAnyone,           protocol,        kRequestBody, kNothing,    &kJsonEndpoint},
 
       // Operators.
-      {"GET",  "/healthz", kAnyone,                nowhere,         kRequestBody, ServerAnswer::health, kMonitoring},
-      {"GET",  "/readyz",  kAnyone,                nowhere,         kRequestBody, read_report<Report::ready>, kMonitoring | kAnswersOptions},
-      {"GET",  "/status",  on_all(admin),          header_if_valid, kRequestBody, read_report<Report::status>, kMonitoring | kBeforeRevocations},
+      {"GET",  "/healthz", kAnyone,                nowhere,         kRequestBody, kAnything, ServerAnswer::health, kMonitoring},
+      {"GET",  "/readyz",  kAnyone,                nowhere,         kRequestBody, kAnything, read_report<Report::ready>, kMonitoring | kAnswersOptions},
+      {"GET",  "/status",  on_all(admin),          header_if_valid, kRequestBody, kStatus,   read_report<Report::status>, kMonitoring | kBeforeRevocations},
       // Also with `node`: `inkmesh status` learns from this answer which node behind a balancer has refused its token.
-      {"GET",  "/status",  kAnyone,                header_if_valid, kRequestBody, read_report<Report::nodes>, kMonitoring | kBeforeRevocations},
-      {"GET",  "/metrics", on_all(admin),          header_if_valid, kRequestBody, read_report<Report::metrics>, kMonitoring},
-      {"GET",  "/verify",  on_all(admin),          header,          kRequestBody, read_report<Report::verify>, kAtAdminAddress},
-      {"POST", "/verify",  on_all(admin, "begin"), header,          kRequestBody, read_report<Report::begin_verify>, kAtAdminAddress},
-      {"POST", "/give-up", on_all(admin, "begin"), header,          kRequestBody, read_give_up, kBeforeRevocations},
+      {"GET",  "/status",  kAnyone,                header_if_valid, kRequestBody, kStatus,   read_report<Report::nodes>, kMonitoring | kBeforeRevocations},
+      {"GET",  "/metrics", on_all(admin),          header_if_valid, kRequestBody, kNothing,  read_report<Report::metrics>, kMonitoring},
+      {"GET",  "/verify",  on_all(admin),          header,          kRequestBody, kNothing,  read_report<Report::verify>, kAtAdminAddress},
+      {"POST", "/verify",  on_all(admin, "begin"), header,          kRequestBody, kNothing,  read_report<Report::begin_verify>, kAtAdminAddress},
+      {"POST", "/give-up", on_all(admin, "begin"), header,          kRequestBody, kGiveUp,   read_report<Report::give_up>, kBeforeRevocations},
 
       // services/files
-      {"POST",   "/channels/{channel}/files",        on_channel(write), header, kFileBody, read_store_file,  kNamedByContent},
-      {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, read_load_file,   kNamedByContent},
-      {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, read_store_file,  kNamedByContent},
-      {"DELETE", "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, read_remove_file},
+      {"POST",   "/channels/{channel}/files",        on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
+      {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, kNothing, read_load_file,   kNamedByContent},
+      {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
+      {"DELETE", "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kNothing, read_remove_file},
 
       // services/rooms
-      {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, read_load_document,  kHasVersions | kLoadsDocument},
-      {"POST",   "/documents/*", on_room(write), header,   kDocumentBody, read_store_document, kHasVersions},
-      {"DELETE", "/documents/*", on_room(admin), header,   kDocumentBody, read_deletion,       kHasVersions},
-      {"GET",    "/yjs/*",       kAnyone,        protocol, kRequestBody,  &kYjsEndpoint},
-      {"GET",    "/yjs",         kAnyone,        protocol, kRequestBody,  &kHocuspocusEndpoint},
+      {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, kNothing,  read_load_document,  kHasVersions | kLoadsDocument},
+      {"POST",   "/documents/*", on_room(write), header,   kDocumentBody, kBytes,    read_store_document, kHasVersions},
+      {"DELETE", "/documents/*", on_room(admin), header,   kDocumentBody, kNothing,  read_deletion,       kHasVersions},
+      {"GET",    "/yjs/*",       kAnyone,        protocol, kRequestBody,  kAnything, &kYjsEndpoint},
+      {"GET",    "/yjs",         kAnyone,        protocol, kRequestBody,  kAnything, &kHocuspocusEndpoint},
 
       // services/listings
-      {"GET",  "/changes",     kListing, header, kRequestBody, read_changes},
-      {"GET",  "/channels",    kListing, header, kRequestBody, read_channel_names},
-      {"GET",  "/documents",   kListing, header, kRequestBody, read_document_names},
-      {"GET",  "/connections", kListing, header, kRequestBody, read_connections},
-      {"POST", "/backup",      kListing, header, kBackupBody,  read_backup},
-      {"GET",  "/channels/{channel}/files", on_channel(admin, "list the files of"), header, kRequestBody, read_file_names},
+      {"GET",  "/changes",     kListing, header, kRequestBody, kChanges,     read_changes},
+      {"GET",  "/channels",    kListing, header, kRequestBody, kChannels,    read_channel_names},
+      {"GET",  "/documents",   kListing, header, kRequestBody, kDocuments,   read_document_names},
+      {"GET",  "/connections", kListing, header, kRequestBody, kConnections, read_connections},
+      {"POST", "/backup",      kListing, header, kBackupBody,  kBytes,       read_backup},
+      {"GET",  "/channels/{channel}/files", on_channel(admin, "list the files of"), header, kRequestBody, kFiles,       read_file_names},
 
       // services/tokens
-      {"POST", "/revocations",   on_all(admin, "revoke", "tokens"), header,  kRequestBody, read_revocation},
+      {"POST", "/revocations",   on_all(admin, "revoke", "tokens"), header,  kRequestBody, kRevocation, read_revocation},
       // The body names the drawing, so these two handlers check the right `admin` on it.
-      {"POST", "/links",         signed_in("make", "links"),        header,  kRequestBody, make_link},
-      {"POST", "/codes",         signed_in("show", "codes"),        header,  kRequestBody, show_code},
-      {"POST", "/codes/open",    kAnyone,                           nowhere, kRequestBody, open_code, kOpensClient},
-      {"POST", "/sign-in/renew", signed_in("renew", "a sign-in"),   header,  kRequestBody, renew_sign_in},
-      {"GET",  "/sign-in",       kAnyone,                           nowhere, kRequestBody, return_from_login, kNotForOtherSites},
-      {"POST", "/sign-in",       kAnyone,                           proxy,   kRequestBody, sign_in_by_proxy, kNotForOtherSites},
-      {"GET",  "/sign-out",      kAnyone,                           nowhere, kRequestBody, return_from_logout},
-      {"GET",  "/access",        kAnyone,                           nowhere, kRequestBody, tell_access},
+      {"POST", "/links",         signed_in("make", "links"),        header,  kRequestBody, kLink,       make_link},
+      {"POST", "/codes",         signed_in("show", "codes"),        header,  kRequestBody, kShownCode,  show_code},
+      {"POST", "/codes/open",    kAnyone,                           nowhere, kRequestBody, kTypedCode,  open_code, kOpensClient},
+      {"POST", "/sign-in/renew", signed_in("renew", "a sign-in"),   header,  kRequestBody, kNothing,    renew_sign_in},
+      {"GET",  "/sign-in",       kAnyone,                           nowhere, kRequestBody, kAnything,   return_from_login, kNotForOtherSites},
+      {"POST", "/sign-in",       kAnyone,                           proxy,   kRequestBody, kNothing,    sign_in_by_proxy, kNotForOtherSites},
+      {"GET",  "/sign-out",      kAnyone,                           nowhere, kRequestBody, kAnything,   return_from_logout},
+      {"GET",  "/access",        kAnyone,                           nowhere, kRequestBody, kAccess,     tell_access},
 
       // services/pages. It fits every path, so it is the last row.
-      {"GET", "/*", kAnyone, nowhere, kRequestBody, ServerAnswer::page},
+      {"GET", "/*", kAnyone, nowhere, kRequestBody, kAnything, ServerAnswer::page},
   };
   // clang-format on
   return table;

@@ -35,7 +35,7 @@ constexpr int kPatienceMs = 60'000;
 Wiring without_services() {
   using namespace server;
   const auto row = [](const char* method, const char* pattern, RouteRight right, Handler handler) {
-    return Route{method, pattern, right, TokenFrom::header, kRequestBody, handler};
+    return Route{method, pattern, right, TokenFrom::header, kRequestBody, wire::takes::kAnything, handler};
   };
   return {{row("GET", "/channels/{channel}/strokes", on_channel(Right::read), read_history),
            row("POST", "/channels/{channel}/strokes", on_channel(Right::write), read_publish),

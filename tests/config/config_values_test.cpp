@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/cluster_config.h"
+#include "base/nearest_word.h"
 
 namespace inkmesh::config::config_values_test {
 namespace {

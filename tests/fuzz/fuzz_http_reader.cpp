@@ -24,6 +24,7 @@ const server::Routes kRoutes = {{"POST",
                                  server::kAnyone,
                                  server::TokenFrom::header,
                                  {{0, "the limit"}},
+                                 wire::takes::kBytes,
                                  server::ServerAnswer::health}};
 
 std::vector<std::string> requests_in(std::string_view text, std::size_t piece) {

@@ -108,7 +108,7 @@ TEST_F(CompressionTest, AStoppingServerSendsWhatIsBeingCompressed) {
 TEST_F(CompressionTest, CompressedMessagesAreRead) {
   start();
   RawClient one = reader("one");
-  const std::string ping = pack(R"({"type":"ping","pad":")" + std::string(50'000, 'x') + "\"}");
+  const std::string ping = pack(R"({"type":"ping","x_pad":")" + std::string(50'000, 'x') + "\"}");
   one.send_raw(client_frame(kFin | kRsv1 | kText, ping));
   EXPECT_EQ(one.read_text(), R"({"type":"pong"})");
   one.send_raw(client_frame(kRsv1 | kText, ping.substr(0, 10)) + client_frame(kFin | kPing, "") +
@@ -120,7 +120,7 @@ TEST_F(CompressionTest, CompressedMessagesAreRead) {
 
 TEST_F(CompressionTest, WrongMessagesCloseLikeThoseThatAreNotCompressed) {
   start();
-  const std::string ping = pack(R"({"type":"ping","pad":")" + std::string(5'000, 'x') + "\"}");
+  const std::string ping = pack(R"({"type":"ping","x_pad":")" + std::string(5'000, 'x') + "\"}");
   EXPECT_EQ(close_code_for(client_frame(kFin | kRsv1 | kText, pack(std::string(8'000'000, 'x')))), 1009U);
   EXPECT_EQ(close_code_for(client_frame(kFin | kRsv1 | kText, "\xff\xff")), 1007U) << "damaged";
   EXPECT_EQ(close_code_for(client_frame(kFin | kRsv1 | kText, pack(std::string(5'000, '\xff')))), 1007U) << "not UTF-8";

@@ -67,7 +67,7 @@ TEST_F(Hazards, TextThatIsNotUtf8ClosesWith1007AndBinaryWith1003) {
 
 TEST_F(Hazards, AMessageOverTheLimitClosesWith1009AndOneAtTheLimitIsRead) {
   start();
-  const std::string begin = R"({"type":"ping","pad":")";
+  const std::string begin = R"({"type":"ping","x_pad":")";
   const std::string fits = begin + std::string(kCursorRequestBytesMax - begin.size() - 2, 'x') + "\"}";
   ASSERT_EQ(fits.size(), kCursorRequestBytesMax);
   RawClient one = client();

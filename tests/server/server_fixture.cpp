@@ -161,8 +161,8 @@ ServerTest::~ServerTest() {
 
 void ServerTest::add_endpoint(const char* pattern, const Endpoint& endpoint) {
   // Before the row of the pages, which fits every path.
-  settings.routes.insert(settings.routes.end() - 1,
-                         {"GET", pattern, kAnyone, TokenFrom::protocol, kRequestBody, &endpoint});
+  settings.routes.insert(settings.routes.end() - 1, {"GET", pattern, kAnyone, TokenFrom::protocol, kRequestBody,
+                                                     wire::takes::kAnything, &endpoint});
 }
 
 void ServerTest::start() {

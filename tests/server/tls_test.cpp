@@ -101,7 +101,7 @@ TEST_F(Tls, ARecordWhoseEndIsLateLeavesTheLoopIdle) {
   TlsClient slow(server->port());
   open(slow);
   const std::string record =
-      slow.sealed(client_frame(kFin | kText, R"({"type":"ping","pad":")" + std::string(12'000, 'x') + "\"}"));
+      slow.sealed(client_frame(kFin | kText, R"({"type":"ping","x_pad":")" + std::string(12'000, 'x') + "\"}"));
   const std::size_t turns = server->turns();
   for (std::size_t at = 0; at < record.size(); at += 1'500) {
     slow.raw.send_raw(std::string_view(record).substr(at, 1'500));

@@ -119,11 +119,12 @@ std::string random_request(Random& random) {
     case 1:
       return "{\"type\":\"subscribe\"" + id + channel + ",\"cursor\":" + cursor_json(random) + "}";
     case 2:
-      return "{\"type\":\"subscribe\"" + id + channel + ",\"since\":" + std::to_string(random.number()) + "}";
+      return "{\"type\":\"subscribe\"" + id + channel +
+             ",\"since\":" + std::to_string(1'700'000'000'000'000 + random.number() % 1'000'000) + "}";
     case 3:
-      return "{\"type\":\"unsubscribe\"" + id + channel + ",\"live\":true}";
+      return "{\"type\":\"unsubscribe\"" + id + channel + ",\"x-live\":true}";
     case 4:
-      return "{\"type\":\"presence\"" + id + channel + ",\"x\":" + random.json(4) + "}";
+      return "{\"type\":\"presence\"" + id + channel + ",\"x_any\":" + random.json(4) + "}";
     case 5:
       return "{\"type\":\"signal\"" + channel + ",\"data\":" + random.json(5) + "}";
     case 6:

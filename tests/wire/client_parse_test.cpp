@@ -1,4 +1,5 @@
 // Each request of the protocol, and the error for each invalid one.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "wire/client_codec.h"
@@ -98,10 +99,12 @@ TEST(ClientParse, SignalUnsubscribePresence) {
   EXPECT_EQ(parsed<SignalSent>(R"({"type":"signal","channel":"c","key":"at","data":1})").signal.key, "at");
   const std::string start = R"({"type":"signal","channel":"c","data":1,"to":)";
   EXPECT_EQ(parsed<SignalSent>(start + R"("bob"})").to, "bob");
-  for (const char* no_name : {"null}", R"(""})", R"({"x":1}})", "[1,2]}", R"("the whole class"})", R"(["#fff"]})"})
-    EXPECT_EQ(parsed<SignalSent>(start + no_name).to, "") << no_name;
-  for (const char* names : {R"(["bob"]})", R"([null,"Ann Lee","bob"]})"})
-    EXPECT_TRUE(std::holds_alternative<SendError>(parse_request(start + names))) << names;
+  for (const std::string no_name :
+       {"42", R"("ann@example.org")", "null", "false", R"("")", R"({"x":1})", "[]", R"(["bob"])", R"("the class")"}) {
+    EXPECT_THAT(refused(start + no_name + "}").message, testing::StartsWith("to must be")) << no_name;
+    const auto posted = parse_http_signal("c", R"({"data":1,"to":)" + no_name + "}");
+    EXPECT_THAT(std::get<SendError>(posted).message, testing::StartsWith("to must be")) << no_name;
+  }
   EXPECT_EQ(parsed<Unsubscribe>(R"({"type":"unsubscribe","id":4,"channel":"c"})").id, 4U);
   EXPECT_EQ(parsed<PresenceRequest>(R"({"type":"presence","id":0,"channel":"c"})").channel, "c");
 }
@@ -120,14 +123,41 @@ TEST(ClientParse, DataIsKeptByteForByte) {
   }
 }
 
-TEST(ClientParse, UnknownFieldsAreIgnoredAndTheLastOfARepeatedOneCounts) {
+TEST(ClientParse, UnknownAndRepeatedFieldsAreNamed) {
+  const std::string publish = R"("type":"publish","channel":"c","op":5,"data":1,"id":2})";
+  for (const auto& [field, message] : std::vector<std::pair<std::string, std::string>>{
+           {R"("remove":{})", "unknown field remove: did you mean removes?"},
+           {R"("\u0052etry":null)", "unknown field Retry: did you mean retry?"},
+           {R"("cursor":{})", "unknown field cursor: this request takes type, id, channel, op,"},
+           {R"("":1)", "unknown field (name not shown)"},
+           {R"("eyJhbGciOiJIUzI1NiJ9":1)", "unknown field (name not shown)"},
+           {R"("data":1)", "the request has data twice"},
+           {R"("\u006fp":6)", "the request has op twice"}}) {
+    const SendError error = refused("{" + field + "," + publish);
+    EXPECT_THAT(error.message, testing::StartsWith(message));
+    EXPECT_EQ(error.id, 2U);
+  }
+  EXPECT_THAT(refused(R"({"type":"delete","id":1,"channel":"c","before":0})").message, testing::HasSubstr("before"));
+}
+
+TEST(ClientParse, NoNumberOfFieldsHidesAnUnknownOne) {
+  std::string free;
+  std::string repeated;
+  for (int count = 0; count < 60; ++count) {
+    free += R"("x_a":1,)";
+    repeated += R"("id":1,)";
+    parsed<Ping>("{" + free + R"("type":"ping"})");
+    refused(R"({"type":"ping",)" + free + R"("last":1})");
+    refused(R"({"type":"ping",)" + repeated + R"("last":1})");
+  }
+}
+
+TEST(ClientParse, AReceivedStrokeCanBePublishedAgain) {
   const auto publish = parsed<Publish>(
-      R"({"x":{"type":1,"deep":[[[{}]]]},"type":"ping","id":1,"type":"publish","channel":"bad channel","op":0,)"
-      R"("data":1,"id":2,"channel":"c","op":5,"data":"2","":null,"Id":7,"cursor":3})");
-  EXPECT_EQ(publish.id, 2U);
-  EXPECT_EQ(publish.channel, "c");
-  EXPECT_EQ(publish.op, 5U);
-  EXPECT_EQ(publish.data, "\"2\"");
+      R"({"type":"publish","id":1,"channel":"c","origin":"a~00000000","first":1,"seq":2,"ts":3,"client":"ann","op":4,)"
+      R"("user":"u","duplicate":true,"data":5})");
+  EXPECT_EQ(publish.client, "");
+  EXPECT_EQ(publish.data, "5");
 }
 
 TEST(ClientParse, KeysAndStringsMayBeEscaped) {
@@ -204,8 +234,8 @@ TEST(ClientParse, InvalidChannelsAreRefused) {
   for (const std::string& channel : {std::string(), std::string("a b"), std::string("a/b"), std::string("caf\xC3\xA9"),
                                      std::string(R"(a\u0000)"), std::string(R"(\u0022)"), std::string(129, 'a')}) {
     for (const char* type : {"subscribe", "unsubscribe", "presence", "publish", "signal"}) {
-      const SendError error = refused("{\"type\":\"" + std::string(type) +
-                                      "\",\"id\":6,\"op\":1,\"data\":1,\"channel\":\"" + channel + "\"}");
+      const SendError error =
+          refused("{\"type\":\"" + std::string(type) + "\",\"id\":6,\"channel\":\"" + channel + "\"}");
       EXPECT_EQ(error.code, ErrorCode::bad_channel) << channel;
       EXPECT_EQ(error.id, 6U);
       EXPECT_EQ(error.message, "channel must be 1 to 128 of A-Z a-z 0-9 _ . : -");
@@ -214,10 +244,11 @@ TEST(ClientParse, InvalidChannelsAreRefused) {
 }
 
 TEST(ClientParse, OnlyOneStart) {
-  for (const char* starts : {R"("cursor":{},"since":1)", R"("since":1,"live":true)", R"("cursor":{},"live":true)",
-                             R"("cursor":{},"since":1,"live":true)"}) {
+  for (const char* starts :
+       {R"("cursor":{},"since":1)", R"("since":1,"live":true)", R"("cursor":{},"live":true)",
+        R"("cursor":{},"since":1,"live":true)", R"("last":1,"since":1)", R"("last":1,"live":true)"}) {
     expect_refused("{\"type\":\"subscribe\",\"id\":1,\"channel\":\"c\"," + std::string(starts) + "}",
-                   ErrorCode::bad_message, 1, "only one of cursor, since and live can be given");
+                   ErrorCode::bad_message, 1, "only one of cursor, since, last and live can be given");
   }
 }
 
@@ -230,30 +261,31 @@ TEST(ClientParse, Last) {
   }
 }
 
-TEST(ClientParse, ALastThatCannotSelectTheStartBelongsToTheApp) {
-  const auto kind_with = [](const std::string& fields) {
-    return parsed<Subscribe>(R"({"type":"subscribe","id":1,"channel":"c",)" + fields + "}").start.kind;
-  };
-  for (const std::string own : {"10001", "4294967297", "1798761600000", "1e30", "-1", "1.5", "\"5\"", "null", "false",
-                                "true", "\"\"", "\"ann\"", "\"2026-01-02\"", "{}", "[5]", "0", "5"}) {
-    const bool is_count = own == "0" || own == "5";
-    EXPECT_EQ(kind_with(R"("last":)" + own), is_count ? StartAt::Kind::last : StartAt::Kind::full) << own;
-    EXPECT_EQ(kind_with(R"("since":1,"last":)" + own), StartAt::Kind::since) << own;
-    EXPECT_EQ(kind_with(R"("live":true,"last":)" + own), StartAt::Kind::live) << own;
-    EXPECT_EQ(kind_with(R"("cursor":{},"last":)" + own), StartAt::Kind::cursor) << own;
+TEST(ClientParse, AnImpossibleStartIsRefused) {
+  const std::string subscribe = R"({"type":"subscribe","id":1,"channel":"c",)";
+  for (const std::string last : {"10001", "4294967297", "1e30", "-1", "1.5", "\"5\"", "null", "true", "{}", "[5]"}) {
+    for (const char* beside : {"", R"("cursor":{},)"}) {
+      expect_refused(subscribe + beside + R"("last":)" + last + "}", ErrorCode::bad_message, 1,
+                     "last must be a whole number from 0 to 10000, in digits only");
+    }
   }
+  for (const char* since : {"1798761600", "1798761600000"}) {
+    expect_refused(subscribe + R"("since":)" + since + "}", ErrorCode::bad_message, 1,
+                   "since must be microseconds since 1970, but looks like seconds or milliseconds");
+  }
+  expect_refused(subscribe + R"("cursor":{"a":1,"b":2,"a":3}})", ErrorCode::bad_message, 1, "cursor has a twice");
+  EXPECT_EQ(parsed<Subscribe>(subscribe + R"("last":5,"cursor":{}})").start.kind, StartAt::Kind::cursor);
 }
 
-TEST(ClientParse, NamesThatBeginWithXAreFreeForApps) {
-  std::string own;
-  for (const std::string name : {"type", "id", "channel", "last", "to", "token", "dry_run", "ttl", "before", "soft"})
-    own += R"(,"x_)" + name + R"(":["ann"],"x-)" + name + R"(":1)";
-  for (const std::string type :
-       {"hello", "token", "subscribe", "unsubscribe", "publish", "signal", "presence", "delete", "ping"}) {
-    const std::string fields = R"({"type":")" + type + R"(","id":1,"channel":"c","op":1,"data":1,"token":"t")";
-    const bool is_deletion = type == "delete";  // `op` would be a filter
-    const std::string message = (is_deletion ? R"({"type":"delete","id":1,"channel":"c")" : fields) + own + "}";
-    EXPECT_FALSE(std::holds_alternative<SendError>(parse_request(message))) << type;
+TEST(ClientParse, OnlyNamesThatBeginWithXAreFreeForApps) {
+  for (const std::string fields :
+       {R"("hello")", R"("ping")", R"("token","token":"t")", R"("subscribe","channel":"c")",
+        R"("unsubscribe","channel":"c")", R"("presence","channel":"c")", R"("delete","channel":"c")",
+        R"("signal","channel":"c","data":1)", R"("publish","channel":"c","op":1,"data":1)"}) {
+    const std::string start = R"({"id":1,"type":)" + fields;
+    EXPECT_FALSE(std::holds_alternative<SendError>(parse_request(start + R"(,"x_to":["ann"],"x-last":1,"_":2})")))
+        << fields;
+    EXPECT_THAT(refused(start + R"(,"xto":1})").message, testing::StartsWith("unknown field xto"));
   }
 }
 
@@ -269,7 +301,7 @@ TEST(ClientParse, CursorsAreChecked) {
     EXPECT_EQ(error.message.find("cursor"), 0U) << error.message;
     EXPECT_FALSE(parse_cursor(bad)) << bad;
   }
-  EXPECT_EQ(parse_cursor(R"( {"b~00000000" : 2,"a~00000000":1, "b~00000000":3} )"),
+  EXPECT_EQ(parse_cursor(R"( {"b~00000000" : 3,"a~00000000":1 } )"),
             Cursor(Cursor::Map{{"a~00000000", 1}, {"b~00000000", 3}}));
   EXPECT_EQ(parse_cursor("{}"), Cursor());
   // A cursor may have unknown origins.
@@ -293,14 +325,14 @@ TEST(ClientParse, DataMayHave64KiB) {
 
 TEST(ClientParse, DataMayHave64Levels) {
   const auto publish = [](const std::string& field, std::size_t levels) {
-    return R"({"type":"publish","id":9,"channel":"c","op":1,"data":1,")" + field + "\":" + std::string(levels, '[') +
-           std::string(levels, ']') + "}";
+    return R"({"type":"publish","id":9,"channel":"c","op":1,)" + std::string(field == "data" ? "\"" : R"("data":1,")") +
+           field + "\":" + std::string(levels, '[') + std::string(levels, ']') + "}";
   };
   EXPECT_EQ(parsed<Publish>(publish("data", 64)).data.size(), 128U);
   expect_refused(publish("data", 65), ErrorCode::bad_message, 9, "data is nested deeper than 64 levels");
   expect_refused(publish("data", 300'000), ErrorCode::bad_message, 9, "data is nested deeper than 64 levels");
-  EXPECT_EQ(parsed<Publish>(publish("other", 64)).data, "1");
-  expect_refused(publish("other", 65), ErrorCode::bad_message, 9, "a value is nested deeper than 64 levels");
+  EXPECT_EQ(parsed<Publish>(publish("x_own", 64)).data, "1");
+  expect_refused(publish("other", 65), ErrorCode::bad_message, 9, "other is nested deeper than 64 levels");
   expect_refused(publish("cursor", 300'000), ErrorCode::bad_message, 9, "cursor is nested deeper than 64 levels");
   expect_refused(std::string(300'000, '['), ErrorCode::bad_message, std::nullopt,
                  "not valid JSON at byte 0: expected an object");
@@ -428,7 +460,7 @@ TEST(ClientParse, ThePlaceOfAPageIsReadAsItWasWritten) {
 }
 
 TEST(ClientParse, HttpPublish) {
-  const auto good = parse_http_publish("c", R"({"client":"backend","op":3,"data":{"x":[1.0]},"retry":true,"id":5})");
+  const auto good = parse_http_publish("c", R"({"client":"backend","op":3,"data":{"x":[1.0]},"retry":true})");
   ASSERT_TRUE(std::holds_alternative<Publish>(good));
   const auto& publish = std::get<Publish>(good);
   EXPECT_EQ(publish.channel, "c");

@@ -64,6 +64,7 @@ void expect_error(HttpAction action, int status, std::string_view code) {
 TEST(HttpRoutes, FindsTheChannelThatAStatusIsAskedFor) {
   EXPECT_EQ(server::parameter_of("/status?pretty&channel=drawing%5Fdemo&x=1", "channel"), "drawing_demo");
   EXPECT_EQ(server::parameter_of("/status?channel=%zz", "channel"), "");
+  EXPECT_EQ(server::parameter_of("/status?%63hannel=a", "channel"), "a");
   EXPECT_EQ(server::parameter_of("/status?channels=a", "channel"), "");
   EXPECT_EQ(server::parameter_of("/status", "channel"), "");
 }
@@ -71,7 +72,7 @@ TEST(HttpRoutes, FindsTheChannelThatAStatusIsAskedFor) {
 TEST(HttpRoutes, ReportsHaveTheirPaths) {
   EXPECT_EQ(service_request<ReportWanted>(ask("GET", "/readyz")).report, Report::ready);
   EXPECT_EQ(service_request<ReportWanted>(ask("GET", "/metrics")).report, Report::metrics);
-  EXPECT_EQ(service_request<ReportWanted>(ask("GET", "/status?pretty")).report, Report::status);
+  EXPECT_EQ(service_request<ReportWanted>(ask("GET", "/status?node=&x_pretty")).report, Report::status);
   EXPECT_EQ(service_request<ReportWanted>(ask("HEAD", "/readyz")).report, Report::ready);
   EXPECT_EQ(service_request<ReportWanted>(ask("GET", "/verify")).report, Report::verify);
   EXPECT_EQ(service_request<ReportWanted>(ask("POST", "/verify")).report, Report::begin_verify);
@@ -81,7 +82,7 @@ TEST(HttpRoutes, ReportsHaveTheirPaths) {
 const std::string kUpdate = {1, 1, 7, 0, 4, 1, 1, 't', 2, 'a', 'b', 0};
 
 TEST(HttpRoutes, DocumentsAreNamedByTheirRooms) {
-  const auto load = service_request<LoadDocument>(ask("GET", "/documents/team%207/plan?x=1"));
+  const auto load = service_request<LoadDocument>(ask("GET", "/documents/team%207/plan?x_a=1"));
   EXPECT_EQ(load.drawing, "yjs:team:207:2fplan");
   EXPECT_TRUE(is_for_service<LoadDocument>(ask("HEAD", "/documents/a")));
   const auto store = service_request<StoreDocument>(ask("POST", "/documents/plan", kUpdate));
@@ -207,13 +208,13 @@ TEST(HttpRoutes, AFileIsNamedByItsHashOrGetsItsNameFromTheNode) {
 
 TEST(HttpRoutes, TheQuerySelectsWhereAHistoryStarts) {
   EXPECT_EQ(start(ask("GET", "/channels/a/strokes")).kind, StartAt::Kind::full);
-  EXPECT_EQ(start(ask("GET", "/channels/a/strokes?other=1")).kind, StartAt::Kind::full);
+  EXPECT_EQ(start(ask("GET", "/channels/a/strokes?x_other=1")).kind, StartAt::Kind::full);
 
   const StartAt since = start(ask("GET", "/channels/a/strokes?since=1763890000000123"));
   EXPECT_EQ(since.kind, StartAt::Kind::since);
   EXPECT_EQ(since.since, 1'763'890'000'000'123U);
 
-  const StartAt cursor = start(ask("GET", "/channels/a/strokes?x=&cursor=%7B%22ws1~5k2m9x1q%22%3A+42%7D&"));
+  const StartAt cursor = start(ask("GET", "/channels/a/strokes?_=&cursor=%7B%22ws1~5k2m9x1q%22%3A+42%7D&"));
   EXPECT_EQ(cursor.kind, StartAt::Kind::cursor);
   EXPECT_EQ(cursor.cursor.at("ws1~5k2m9x1q"), 42U);
   EXPECT_EQ(start(ask("GET", "/channels/a/strokes?cursor={}")).kind, StartAt::Kind::cursor);
@@ -228,19 +229,11 @@ TEST(HttpRoutes, RemovedStrokesAreAPartOfTheHistoryIfTheQuerySaysSo) {
   EXPECT_TRUE(removed("?removed=1"));
   EXPECT_TRUE(removed("?cursor={}&removed=1"));
   EXPECT_TRUE(removed("?removed=yes"));
-  for (const char* own : {"?removed=", "?removed=17", "?removed=%Z", "?removed=a,b&x_removed=1"})
-    EXPECT_FALSE(removed(own)) << own;
 }
 
-TEST(HttpRoutes, ALastThatCannotSelectTheStartOfAHistoryBelongsToTheApp) {
-  const auto start_with = [](const std::string& query) { return start(ask("GET", "/channels/a/strokes?" + query)); };
-  for (const std::string own :
-       {"last=1798761600000", "last=10001", "last=-1", "last=", "last", "last=%Z", "last=ann&last=bob", "x_last=5"}) {
-    EXPECT_EQ(start_with(own).kind, StartAt::Kind::full) << own;
-    EXPECT_EQ(start_with("since=1&" + own).kind, StartAt::Kind::since) << own;
-    EXPECT_EQ(start_with("last=10000&" + own).last, 10'000U) << own;
-  }
-  EXPECT_EQ(start_with("since=1&last=5").kind, StartAt::Kind::since);
+TEST(HttpRoutes, ACursorOverridesLast) {
+  EXPECT_EQ(start(ask("GET", "/channels/a/strokes?last=10000")).last, 10'000U);
+  EXPECT_EQ(start(ask("GET", "/channels/a/strokes?last=5&cursor={}")).kind, StartAt::Kind::cursor);
 }
 
 TEST(HttpRoutes, AnInvalidQueryIsRefusedWithTheReason) {

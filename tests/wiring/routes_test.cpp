@@ -21,8 +21,10 @@ namespace {
 using server::Route;
 using server::RouteRight;
 using server::TokenFrom;
+using Form = wire::RequestFields::Form;
 
 static_assert(!std::is_default_constructible_v<RouteRight>, "a route without a right must not compile");
+static_assert(!std::is_default_constructible_v<decltype(Route::fields)>, "a route without its names must not compile");
 
 /// `x` in place of each `{name}` and `*`.
 std::string sample_of(std::string_view pattern) {
@@ -36,10 +38,22 @@ std::string name_of(const Route& route) {
   return std::string(route.method) + ' ' + sample_of(route.pattern);
 }
 
+const YAML::Node& description() {
+  static const YAML::Node all = YAML::LoadFile(std::string(source_folder()) + "/docs/openapi.yaml");
+  return all;
+}
+
+/// Follows a `$ref` such as `#/components/schemas/Cursor`.
+YAML::Node resolved(const YAML::Node& node) {
+  if (!node["$ref"]) return node;
+  const auto place = node["$ref"].as<std::string>().substr(std::string_view("#/components/").size());
+  return resolved(description()["components"][place.substr(0, place.find('/'))][place.substr(place.find('/') + 1)]);
+}
+
 /// By method and path, as in name_of().
 std::map<std::string, YAML::Node> described_operations() {
   std::map<std::string, YAML::Node> operations;
-  for (const auto& path : YAML::LoadFile(std::string(source_folder()) + "/docs/openapi.yaml")["paths"]) {
+  for (const auto& path : description()["paths"]) {
     for (const auto& entry : path.second) {
       auto method = entry.first.as<std::string>();
       std::transform(method.begin(), method.end(), method.begin(), [](unsigned char c) { return std::toupper(c); });
@@ -65,7 +79,7 @@ TEST(Routes, RowsForOneMethodAndPathDifferOnlyInRightAndHandler) {
   for (const Route& route : routes()) {
     const Route& first = route_of(name_of(route));
     EXPECT_TRUE(first.token == route.token && first.flags == route.flags &&
-                first.body.size.bytes == route.body.size.bytes)
+                &first.fields.get() == &route.fields.get() && first.body.size.bytes == route.body.size.bytes)
         << name_of(route);
   }
 }
@@ -93,6 +107,43 @@ TEST(Routes, OpenApiDescribesExactlyThese) {
     described.insert(is_page ? name_of(route) : name);
   }
   EXPECT_THAT(described, testing::ContainerEq(rows));
+}
+
+TEST(Routes, OpenApiHasExactlyTheirParametersAndFields) {
+  for (const auto& [name, described] : described_operations()) {
+    const YAML::Node& operation = described;
+    const wire::RequestFields& allowed = route_of(name).fields;
+    if (allowed.form == Form::unchecked) continue;
+    std::set<std::string> parameters;
+    for (const YAML::Node& entry : operation["parameters"]) {
+      if (const YAML::Node one = resolved(entry); one["in"].as<std::string>() == "query")
+        parameters.insert(one["name"].as<std::string>());
+    }
+    const bool has_body = operation["requestBody"].IsDefined();
+    const YAML::Node content =
+        has_body ? resolved(operation["requestBody"])["content"] : YAML::Node(YAML::NodeType::Map);
+    std::set<std::string> fields;
+    if (content["application/json"]) {
+      for (const auto& field : resolved(content["application/json"]["schema"])["properties"])
+        fields.insert(field.first.as<std::string>());
+    }
+    const bool is_json = allowed.form == Form::json;
+    EXPECT_EQ(has_body, allowed.form != Form::query) << name;
+    EXPECT_THAT(is_json ? fields : parameters,
+                testing::UnorderedElementsAreArray(allowed.names.begin(), allowed.names.end()))
+        << name;
+    EXPECT_THAT(is_json ? parameters : fields, testing::IsEmpty()) << name;
+    EXPECT_TRUE(operation["responses"]["400"]) << name;
+  }
+}
+
+TEST(Routes, OnlyPagesYjsSocketsAndHealthChecksTakeAnyName) {
+  std::set<std::string> lenient;
+  for (const Route& route : routes()) {
+    if (!server::refusal_of_query(route, "/?dry_run=1")) lenient.insert(name_of(route));
+  }
+  EXPECT_THAT(lenient, testing::UnorderedElementsAre("GET /x", "GET /sign-in", "GET /sign-out", "GET /yjs",
+                                                     "GET /yjs/x", "GET /healthz", "GET /readyz"));
 }
 
 TEST(Routes, OpenApiHasTheirTokensAndRefusals) {

@@ -8,17 +8,17 @@
 
 #include "access/encoding.h"
 #include "base/random_seed.h"
-#include "base/unicode_text.h"
 #include "node/http/answers.h"
-#include "node/http/request_input.h"
 #include "node/http/start_query.h"
 #include "server/http.h"
 #include "wire/client_codec.h"
 
 namespace inkmesh::node {
 
+using server::BadRequest;
 using server::HttpAction;
 using server::HttpRequest;
+using server::parse_whole_number;
 using server::RouteAddress;
 
 namespace {
@@ -66,11 +66,8 @@ HttpAction read_events(HttpRequest& request, const RouteAddress& address) {
 }
 
 HttpAction read_publish(HttpRequest& request, const RouteAddress& address) {
-  check_query(address.query, CallKind::write);
-  request.body = as_utf8(request.body);  // .NET and PowerShell send a byte order mark, or UTF-16
   auto parsed = wire::parse_http_publish(address.drawing, request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
-  check_stroke_fields(request.body);
   auto& publish = std::get<Publish>(parsed);
   if (publish.client.empty()) choose_op(publish, request.idempotency_key);
   publish.client = full_client_name(request, publish.client);
@@ -81,11 +78,8 @@ HttpAction read_publish(HttpRequest& request, const RouteAddress& address) {
 }
 
 HttpAction read_signal(HttpRequest& request, const RouteAddress& address) {
-  check_query(address.query, CallKind::write);
-  request.body = as_utf8(request.body);
   auto parsed = wire::parse_http_signal(address.drawing, request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
-  check_signal_fields(request.body);
   auto& sent = std::get<SignalSent>(parsed);
   sent.signal.client = full_client_name(request, sent.signal.client.empty() ? unnamed_client() : sent.signal.client);
   sent.signal.user = request.access.user_id();
@@ -95,8 +89,6 @@ HttpAction read_signal(HttpRequest& request, const RouteAddress& address) {
 }
 
 HttpAction read_removal(HttpRequest& request, const RouteAddress& address) {
-  check_query(address.query, CallKind::write);
-  check_unused_body(request.body, CallKind::write);
   const std::string& client = address.parameters.at(1);
   const auto op = parse_whole_number(address.parameters.at(2));
   if (!valid_client(client) || !op || *op == 0)
@@ -113,8 +105,6 @@ HttpAction read_removal(HttpRequest& request, const RouteAddress& address) {
 }
 
 HttpAction read_deletion(HttpRequest& request, const RouteAddress& address) {
-  check_query(address.query, CallKind::deletion);
-  check_unused_body(request.body, CallKind::deletion);
   return request.allow(DeleteChannel{request.conn, 0, address.drawing});
 }
 

@@ -4,15 +4,19 @@
 #include <vector>
 
 #include "inkmesh/core_status.h"
-#include "node/http/request_input.h"
 #include "server/http.h"
+#include "wire/client_codec.h"
 
 namespace inkmesh::node {
 
-server::HttpAction read_give_up(server::HttpRequest& request, const server::RouteAddress& address) {
-  static_cast<void>(QueryParameters(address.query, {"nodes"}, CallKind::write));
-  check_unused_body(request.body, CallKind::write);
-  return read_report<Report::give_up>(request, address);
+server::HttpAction ask_for_report(Report report, const server::HttpRequest& request,
+                                  const server::QueryParameters& query) {
+  // Empty values ask for nothing.
+  if (const std::string node = query.text("node"); !node.empty() && !valid_node_id(node))
+    throw server::BadRequest("node must be the id of a node, such as ws2");
+  if (const std::string channel = query.text("channel"); !channel.empty() && !valid_channel(channel))
+    throw server::BadRequest(wire::kChannelRule);
+  return server::ServiceRequest::of(ReportWanted{request.conn, report, request.target});
 }
 
 std::variant<server::HttpResponse, GiveUpNodes> nodes_to_give_up(std::string_view target, const CoreStatus& core) {

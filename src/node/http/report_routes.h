@@ -28,12 +28,13 @@ struct ReportWanted {
   std::string target;  ///< of the request
 };
 
-/// Ignores unknown parameters, because load balancers and scrapers add their own.
+server::HttpAction ask_for_report(Report report, const server::HttpRequest& request,
+                                  const server::QueryParameters& query);
+
 template <Report kReport>
-server::HttpAction read_report(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
-  return server::ServiceRequest::of(ReportWanted{request.conn, kReport, request.target});
+server::HttpAction read_report(server::HttpRequest& request, const server::RouteAddress& address) {
+  return ask_for_report(kReport, request, address.query);
 }
-server::HttpAction read_give_up(server::HttpRequest& request, const server::RouteAddress& address);
 
 /// The event for `/give-up?nodes=ws4,ws5`, or the refusal if one of these is neither missing nor given up already.
 std::variant<server::HttpResponse, GiveUpNodes> nodes_to_give_up(std::string_view target, const CoreStatus& core);

@@ -7,15 +7,17 @@
 #include <string>
 #include <utility>
 
-#include "base/query.h"
 #include "model/timestamp_unit.h"
 #include "node/http/last_event_id.h"
-#include "node/http/other_pages.h"
-#include "node/http/request_input.h"
 #include "server/limits.h"
 #include "wire/client_codec.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+using server::parse_whole_number;
+using server::QueryParameters;
+
 namespace {
 
 TimeUs read_since(std::string_view digits) {
@@ -47,57 +49,33 @@ bool read_switch(const QueryParameters& query, const std::string& name, const st
   return *is_on;
 }
 
-/// Earlier releases ignored these parameters of a history, so an app may use their names for values that they cannot have.
-bool is_own_parameter_of_app(std::string_view name, std::string_view value) {
-  if (name == "last") return parse_whole_number(value).value_or(kLastMax + 1) > kLastMax;
-  if (name == "before") return !wire::parse_place(value);
-  return (name == "removed" || name == "plain") && !parse_switch(value);
-}
-
-bool is_own_parameter_of_stream(std::string_view name, std::string_view value) {
-  return name == "plain" && !parse_switch(value);
-}
-
-/// `takes_before`: the route can continue at the `before` of a page.
-void refuse_other_pages(std::string_view query, std::int64_t now_s, bool takes_before) {
-  while (!query.empty()) {
-    const QueryParameter parameter = take_parameter(query);
-    std::string name;
-    append_percent_decoded(name, parameter.name);
-    const std::string value = parameter.value.value_or("%");
-    if ((takes_before && name == "before" && wire::parse_place(value)) || !asks_for_other_page(name, value, now_s))
-      continue;
-    throw BadRequest((takes_before && name == "before" ? "before is not what a page has returned"
-                                                       : shown_name(name) + " is not supported here") +
-                     ". For older strokes, ask for /strokes?last=N, and then add that page's \"before\" as &before=. "
-                     "For newer ones, use cursor or since");
-  }
-}
-
 StartAt start_after(std::optional<Cursor> cursor, const std::string& source) {
   if (!cursor) throw BadRequest(source + " must be a JSON object of origins and seqs");
   return {StartAt::Kind::cursor, std::move(*cursor)};
 }
 
-/// Both others override `last`. So a caller can add a cursor to the URL of the first page.
+/// A cursor overrides `last`, so that a caller can add it to the URL of the first page.
 StartAt read_start(const QueryParameters& query) {
   if (query.has("cursor") && query.has("since")) throw BadRequest("give one cursor or one since, not both");
+  if (query.has("since") && query.has("last")) throw BadRequest("give since or last, not both");
+  const std::uint32_t last = query.has("last") ? read_up_to(query, "last", kLastMax) : 0;
   if (query.has("cursor")) return start_after(query.cursor(), "cursor");
   if (query.has("since")) return {StartAt::Kind::since, {}, read_since(query.text("since"))};
-  if (query.has("last")) return {StartAt::Kind::last, {}, 0, read_up_to(query, "last", kLastMax)};
+  if (query.has("last")) return {StartAt::Kind::last, {}, 0, last};
   return {};
 }
 
 }  // namespace
 
-HistoryRequest read_history_query(const server::HttpRequest& request, const Channel& channel, std::string_view query) {
-  refuse_other_pages(query, request.now_s, true);
-  const QueryParameters parameters(query, {"cursor", "since", "last", "before", "plain", "removed"}, CallKind::read,
-                                   is_own_parameter_of_app);
+HistoryRequest read_history_query(const server::HttpRequest& request, const Channel& channel,
+                                  const QueryParameters& parameters) {
   const bool wants_removed = read_switch(parameters, "removed", "removed strokes too");
   HistoryRequest history{request.conn, channel, read_start(parameters), false, wants_removed};
   history.before = wire::parse_place(parameters.text("before"));
-  history.is_plain = history.before || read_switch(parameters, "plain", "only the strokes that are painted");
+  if (parameters.has("before") && !history.before)
+    throw BadRequest(
+        "before must be the text that a page had in its field before. If that was null, there are no older strokes");
+  history.is_plain = read_switch(parameters, "plain", "only the strokes that are painted") || history.before;
   if (history.is_plain && (history.start.kind != StartAt::Kind::last || wants_removed)) {
     throw BadRequest(std::string(history.before ? "before" : "plain") + " needs last, from 0 to " +
                      std::to_string(kLastMax) + ", and does not go with cursor, since or removed");
@@ -106,20 +84,15 @@ HistoryRequest read_history_query(const server::HttpRequest& request, const Chan
 }
 
 server::FollowEvents read_events_query(const server::HttpRequest& request, const Channel& channel,
-                                       std::string_view query) {
-  LastEventId last_id = read_last_event_id(request.last_event_id, query);
-  query = last_id.other_query;
-  refuse_other_pages(query, request.now_s, false);
-  const QueryParameters parameters(query, {"cursor", "since", "last", "live", "plain", "once", "wait", "token"},
-                                   CallKind::read, is_own_parameter_of_stream);
-  if (parameters.has("since") && parameters.has("last")) throw BadRequest("give since or last, not both");
+                                       const QueryParameters& parameters) {
+  std::optional<Cursor> last_id = read_last_event_id(request.last_event_id, parameters.event_ids());
   server::FollowEvents follow{request.conn, channel, read_start(parameters), request.access};
   if (read_switch(parameters, "live", "new strokes only")) {
     if (follow.start.kind != StartAt::Kind::full) throw BadRequest("give only one of cursor, since, last and live");
     follow.start.kind = StartAt::Kind::live;
   }
   // An EventSource reconnects with its first URL.
-  if (last_id.cursor) follow.start = {StartAt::Kind::cursor, std::move(*last_id.cursor)};
+  if (last_id) follow.start = {StartAt::Kind::cursor, std::move(*last_id)};
   follow.is_plain = read_switch(parameters, "plain", "only the data of each stroke");
   constexpr std::uint32_t wait_s_max = server::kPollMs / 1'000;
   const std::uint32_t wait_s = parameters.has("wait") ? read_up_to(parameters, "wait", wait_s_max) : wait_s_max;

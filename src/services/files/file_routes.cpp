@@ -3,9 +3,11 @@
 #include <utility>
 
 #include "base/reserved_names.h"
-#include "node/http/request_input.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+
 namespace {
 
 const std::string& file_name_in(const server::RouteAddress& address) {
@@ -16,14 +18,12 @@ const std::string& file_name_in(const server::RouteAddress& address) {
 
 }  // namespace
 
-/// The name determines the bytes, so no parameter could change the result.
 server::HttpAction read_load_file(server::HttpRequest& request, const server::RouteAddress& address) {
   return server::ServiceRequest::of(
       LoadFile{request.conn, address.drawing, file_name_in(address), request.access.token == nullptr});
 }
 
 server::HttpAction read_store_file(server::HttpRequest& request, const server::RouteAddress& address) {
-  check_query(address.query, CallKind::write);
   std::string name = address.parameters.size() > 1 ? file_name_in(address) : std::string();
   if (request.body.empty()) throw BadRequest("the request has no body");
   std::string type = request.content_type.empty() ? "application/octet-stream" : request.content_type;
@@ -34,8 +34,6 @@ server::HttpAction read_store_file(server::HttpRequest& request, const server::R
 
 server::HttpAction read_remove_file(server::HttpRequest& request, const server::RouteAddress& address) {
   if (!request.access.may_remove_permanently()) return request.denied(server::kRemovePermanently, address.drawing);
-  check_query(address.query, CallKind::deletion);
-  check_unused_body(request.body, CallKind::deletion);
   return server::ServiceRequest::of(RemoveFile{request.conn, address.drawing, file_name_in(address),
                                                request.access.user_id(), request.access.caller()});
 }

@@ -5,11 +5,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/json_scanner.h"
 #include "base/reserved_names.h"
-#include "node/http/request_input.h"
 #include "server/http.h"
 #include "services/surveys/survey_json.h"
 #include "services/yjs/room_name.h"
@@ -17,6 +15,11 @@
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+using server::parse_whole_number;
+using server::QueryParameters;
+
 namespace {
 
 std::string read_prefix(const QueryParameters& query) {
@@ -26,8 +29,7 @@ std::string read_prefix(const QueryParameters& query) {
 }
 
 std::uint64_t read_limit(const QueryParameters& query) {
-  const std::string digits = query.text("limit");
-  const std::uint64_t limit = digits.empty() ? kEntriesMax : parse_whole_number(digits).value_or(0);
+  const std::uint64_t limit = query.has("limit") ? parse_whole_number(query.text("limit")).value_or(0) : kEntriesMax;
   if (limit < 1 || limit > kEntriesMax) throw BadRequest("limit must be a whole number from 1 to 1000");
   return limit;
 }
@@ -52,19 +54,12 @@ surveys::Request changes_wanted(const QueryParameters& query) {
   return request;
 }
 
-surveys::Request names_wanted(std::string_view query_text, bool of_documents) {
-  using Names = std::vector<std::string>;
-  // Earlier releases ignored it.
-  const auto is_of_app = [](std::string_view name, std::string_view value) {
-    return name == "order" && value != "size";
-  };
-  const QueryParameters query(
-      query_text, of_documents ? Names{"after", "prefix", "limit"} : Names{"after", "prefix", "limit", "order"},
-      CallKind::listing, is_of_app);
+surveys::Request names_wanted(const QueryParameters& query, bool of_documents) {
   NamesWanted wanted{of_documents, read_prefix(query), query.text("after"), read_limit(query)};
   if (!wanted.after.empty() && !valid_channel(wanted.after))
     throw BadRequest("after must be the text that the page before had in its field after");
   if (query.has("order")) {
+    if (query.text("order") != "size") throw BadRequest("order must be size. Without it, the list is sorted by name");
     if (!wanted.after.empty()) throw BadRequest("a list by size has only one page: leave out after");
     return {SizesWanted{SizesWanted::Kind::largest, std::move(wanted)}};
   }
@@ -130,7 +125,7 @@ server::HttpResponse status_response(const NodeId& node, const std::optional<Sta
 }  // namespace
 
 server::HttpAction read_changes(server::HttpRequest& request, const server::RouteAddress& address) {
-  return survey_for(request, changes_wanted({address.query, {"cursor", "prefix", "limit"}, CallKind::listing}));
+  return survey_for(request, changes_wanted(address.query));
 }
 
 server::HttpAction read_channel_names(server::HttpRequest& request, const server::RouteAddress& address) {
@@ -142,11 +137,11 @@ server::HttpAction read_document_names(server::HttpRequest& request, const serve
 }
 
 server::HttpAction read_file_names(server::HttpRequest& request, const server::RouteAddress& address) {
-  return survey_for(request, files_wanted(address.drawing, {address.query, {"after", "limit"}, CallKind::listing}));
+  return survey_for(request, files_wanted(address.drawing, address.query));
 }
 
 server::HttpAction read_connections(server::HttpRequest& request, const server::RouteAddress& address) {
-  return survey_for(request, connections_wanted({address.query, {"channel", "room", "user"}, CallKind::listing}));
+  return survey_for(request, connections_wanted(address.query));
 }
 
 server::HttpAction read_backup(server::HttpRequest& request, const server::RouteAddress& /*address*/) {

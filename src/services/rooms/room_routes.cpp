@@ -6,11 +6,13 @@
 
 #include "base/percent_encoding.h"
 #include "base/reserved_names.h"
-#include "node/http/request_input.h"
 #include "server/http.h"
 #include "services/yjs/room_name.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+
 namespace {
 
 server::HttpResponse refusal_of_update(const yjs::Refusal& fault) {
@@ -47,13 +49,11 @@ std::optional<server::HttpResponse> find_room(server::HttpRequest& request, serv
 }
 
 server::HttpAction read_load_document(server::HttpRequest& request, const server::RouteAddress& address) {
-  check_query(address.query, CallKind::read);
   return server::ServiceRequest::of(
       LoadDocument{request.conn, address.drawing, request.share, address.room, request.if_none_match});
 }
 
 server::HttpAction read_store_document(server::HttpRequest& request, const server::RouteAddress& address) {
-  check_query(address.query, CallKind::document_update);
   auto checked = CheckedUpdate::check(request.body);
   if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) return refusal_of_update(*fault);
   auto& update = std::get<CheckedUpdatePtr>(checked);

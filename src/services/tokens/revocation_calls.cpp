@@ -4,14 +4,16 @@
 
 #include "access/sign_in.h"
 #include "base/json_writer.h"
-#include "base/unicode_text.h"
 #include "config/config_values.h"
 #include "inkmesh/problem_codes.h"
-#include "node/http/request_input.h"
 #include "node/process/logging.h"
 #include "server/http.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+using server::BodyFields;
+
 namespace {
 
 /// No token is longer.
@@ -28,9 +30,9 @@ struct RevocationBody {
   std::optional<std::string> until;
 };
 
-/// Strict, because a misspelled `before` would revoke too much. Throws BadRequest.
+/// Throws BadRequest.
 RevocationBody read_revocation_body(std::string_view json) {
-  const StrictFields fields(json, {"sub", "jti", "before", "until"}, "sub or jti, before and until");
+  const BodyFields fields(json);
   const std::string time = " such as 2026-12-31T18:30:00Z, not seconds or milliseconds";
   return {fields.text("sub"), fields.text("jti"), fields.text("before", time), fields.text("until", time)};
 }
@@ -102,14 +104,12 @@ std::string report_reset(const RevocationCall& call) {
 
 }  // namespace
 
-server::HttpAction read_revocation(server::HttpRequest& request, const server::RouteAddress& address) {
-  check_query(address.query, CallKind::write);
+server::HttpAction read_revocation(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
   if (request.access.rights == nullptr)
     return server::http_error(409, "this cluster has no auth: clients need no tokens, so none can be revoked");
   RevocationCall call{request.conn, {}, 0, request.access.user_id()};
   const bool signs_in = request.tokens != nullptr && request.tokens->sign_in();
-  auto refusal =
-      read_revocation_call(as_utf8(request.body), signs_in ? access::end_of_signed_tokens(request.now_s) : 0, call);
+  auto refusal = read_revocation_call(request.body, signs_in ? access::end_of_signed_tokens(request.now_s) : 0, call);
   if (refusal) return std::move(*refusal);
   return server::ServiceRequest::of(std::move(call));
 }

@@ -11,15 +11,18 @@
 #include "base/json_writer.h"
 #include "base/reserved_names.h"
 #include "base/text.h"
-#include "base/unicode_text.h"
 #include "config/config_values.h"
-#include "node/http/request_input.h"
 #include "server/http.h"
 #include "services/tokens/code_service.h"
 #include "services/tokens/revocation_calls.h"
 #include "services/yjs/room_name.h"
 
 namespace inkmesh::node {
+
+using server::BadRequest;
+using server::BodyFields;
+using server::QueryParameters;
+
 namespace {
 
 const SignInSettings* sign_in_of(const server::HttpRequest& request) {
@@ -58,7 +61,7 @@ struct LinkBody {
   bool resets = false;
 };
 
-LinkBody read_link_body(const StrictFields& fields) {
+LinkBody read_link_body(const BodyFields& fields) {
   const std::optional<std::string> room = fields.text("room");
   const Channel drawing = drawing_named(fields.text("channel"), room);
   if (room && ends_with(*room, "*"))
@@ -85,7 +88,7 @@ server::HttpResponse add_person_to_link(const server::HttpRequest& request, cons
   return refusal_of_new(token, request).value_or(answer_with(token));
 }
 
-std::string read_code(const StrictFields& fields) {
+std::string read_code(const BodyFields& fields) {
   constexpr std::size_t bytes_min = 8;
   std::string code = fields.text("code").value_or("");
   if (code.size() < bytes_min || !valid_client(code)) throw BadRequest("code must be 8 to 64 of A-Z a-z 0-9 _ . : -");
@@ -97,7 +100,7 @@ std::string read_code(const StrictFields& fields) {
 // ---- people ---------------------------------------------------------------------------------------------------------
 
 server::HttpAction tell_access(server::HttpRequest& request, const server::RouteAddress& address) {
-  const QueryParameters parameters(address.query, {"channel", "room"}, CallKind::read);
+  const QueryParameters& parameters = address.query;
   const auto given = [&](const char* name) {
     return parameters.has(name) ? std::optional(parameters.text(name)) : std::nullopt;
   };
@@ -135,26 +138,25 @@ server::HttpAction sign_in_by_proxy(server::HttpRequest& request, const server::
   return refusal_of_new(token, request).value_or(answer_with(token));
 }
 
-server::HttpAction renew_sign_in(server::HttpRequest& request, const server::RouteAddress& address) {
+server::HttpAction renew_sign_in(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
   const access::TokenPtr& token = request.access.token;
   if (!access::is_personal(*token) || token->sign_in != access::SignIn::invitation)
     return server::http_error(403, "only the token of an invitation can be renewed");
-  check_query(address.query, CallKind::write);
-  check_unused_body(request.body, CallKind::write);
   const access::SignedToken renewed = access::sign_renewal(*request.tokens, *token, request.now_s);
   return refusal_of_new(renewed, request).value_or(answer_with(renewed));
 }
 
 // ---- links ----------------------------------------------------------------------------------------------------------
 
-server::HttpAction make_link(server::HttpRequest& request, const server::RouteAddress& address) {
-  if (QueryParameters(address.query, {"reset"}, CallKind::write).has("reset"))
-    throw BadRequest("reset belongs in the body. Nothing was done");
-  const std::string body = as_utf8(request.body);
-  // Strict, because a misspelled `reset` would leave the old links valid.
-  const StrictFields fields(body, {"channel", "room", "right", "reset", "keep_history", "link"},
-                            "channel or room, and right");
-  if (fields.text("link")) return add_person_to_link(request, *StrictFields(body, {"link"}, "link").text("link"));
+server::HttpAction make_link(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
+  const BodyFields fields(request.body);
+  if (const std::optional<std::string> given = fields.text("link")) {
+    for (const std::string_view name : wire::takes::kLink.names) {
+      if (name != "link" && fields.has(name))
+        throw BadRequest("link goes with no other field, but the body has " + std::string(name));
+    }
+    return add_person_to_link(request, *given);
+  }
   const auto [link, resets] = read_link_body(fields);
   const access::Access& caller = request.access;
   if (!administers(caller, link.room, link.drawing))
@@ -173,11 +175,9 @@ server::HttpAction make_link(server::HttpRequest& request, const server::RouteAd
 
 // ---- codes ----------------------------------------------------------------------------------------------------------
 
-server::HttpAction show_code(server::HttpRequest& request, const server::RouteAddress& address) {
+server::HttpAction show_code(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
   constexpr std::size_t link_bytes_max = 4096;
-  check_query(address.query, CallKind::write);
-  const std::string body = as_utf8(request.body);
-  const StrictFields fields(body, {"channel", "room", "code", "link"}, "channel or room, code and link");
+  const BodyFields fields(request.body);
   const std::optional<std::string> room = fields.text("room");
   const Channel drawing = drawing_named(fields.text("channel"), room);
   const std::string link = fields.text("link").value_or("");
@@ -191,12 +191,9 @@ server::HttpAction show_code(server::HttpRequest& request, const server::RouteAd
   return request.allow(std::move(sent));
 }
 
-server::HttpAction open_code(server::HttpRequest& request, const server::RouteAddress& address) {
+server::HttpAction open_code(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
   if (auto refusal = server::refusal_without_sign_in(request)) return std::move(*refusal);
-  check_query(address.query, CallKind::write);
-  const std::string body = as_utf8(request.body);
-  return server::ServiceRequest::of(
-      CodeWanted{request.conn, request.share, read_code(StrictFields(body, {"code"}, "code"))});
+  return server::ServiceRequest::of(CodeWanted{request.conn, request.share, read_code(BodyFields(request.body))});
 }
 
 }  // namespace inkmesh::node

@@ -77,7 +77,6 @@ it('a polyfill resumes by an id in the query', async () => {
     [`lastEventId=&lastEventId=${first}&lastEventId=${second}`, '', [3]],
     [`lastEventId=${first}`, second, [3]],
     [`lastEventId=${second}`, first, [3]],
-    ['lastEventId=17', first, [2, 3]],
     ['live=1', `${first}, ${second}`, [3]],
     ['live=1', `null, ${first}`, [2, 3]],
     ['last=1', 'undefined', [3]],

@@ -97,7 +97,7 @@ describe('drawings', () => {
     const [author, reader] = [await connect(test, 0, 'ann'), await connect(test, 1, 'bob', channel)];
     const stroke = { op: INTEGER_MAX, data: largestData(), removes: removesOf(48 * KiB) };
     assert.equal(JSON.stringify(stroke.removes).length, 48 * KiB);
-    const message = sized(512 * KiB, (filler) => ({ type: 'publish', id: INTEGER_MAX, channel, retry: true, ...stroke, filler }));
+    const message = sized(512 * KiB, (filler) => ({ type: 'publish', id: INTEGER_MAX, channel, retry: true, ...stroke, x_filler: filler }));
     assert.equal((await author.ask(message)).type, 'ack');
     const late = await connect(test, 2, 'ann', channel);
     for (const strokes of [await reader.strokes(channel, 1), await late.strokes(channel, 1), (await cluster.nodes[2].history(channel)).strokes])

@@ -88,7 +88,7 @@ describe('without tokens', () => {
     // On a busy machine, the poll can end before the stroke.
     assert.deepEqual([...waiting.texts, ...(await stored(ws1, 'words', '', resuming(waiting.lastId))).texts], ['w8']);
 
-    for (const value of ['0', 'false', 'vanilla']) {
+    for (const value of ['0', 'false']) {
       const full = await EventStream.open(`${ws1.http}/channels/words/events?once=1&plain=${value}`);
       assert.equal((await full.strokes(9)).length, 9, value);
       full.close();
@@ -120,8 +120,7 @@ describe('without tokens', () => {
     await fill(ws1, 'paged', numbers(5));
     const { before: token } = await pageOf(ws1, 'paged', 'last=2');
     assert.deepEqual(dataOf((await pageOf(ws2, 'paged', `last=2&before=${token}`)).strokes), [1, 2]);
-    const spellings = ['offset=2', 'skip=2', 'page=2', 'after=3', 'from=3', 'start=3', 'max_id=3', 'before_id=3', 'beforeId=3', 'page_token=abc',
-      'ending_before=3', 'starting_after=3', ...['until', 'to', 'end', 'older_than'].map((name) => `${name}=1500000000000000`)];
+    const spellings = ['offset=2', 'page=1', 'until=', 'before=null', 'plain=vanilla'];
     const wrong = [
       ...['last=-1', 'last=10001', 'last=1&since=1', 'live=1&cursor={}', 'cursor={', 'lastEventId={"a":1', 'wait=9', `last=2&before=${token}`, ...spellings]
         .map((query) => `events?plain=1&once=1&${query}`),
@@ -134,9 +133,6 @@ describe('without tokens', () => {
     assert.deepEqual(answers.filter(([, status, code]) => status !== 400 || code !== 'bad_message'), []);
     assert.deepEqual(await refusal(ws2, 'a%20b/events?plain=1'), [400, 'bad_channel']);
 
-    for (const query of ['offset=0', 'page=1', 'page=home', 'before=', 'before=null', 'before={}', 'until=', 'until=8898761600000000', 'plain=vanilla']) {
-      assert.deepEqual(dataOf((await pageOf(ws2, 'paged', `last=2&${query}`)).strokes), [3, 4], query);
-    }
     assert.ok(!('before' in await pageOf(ws2, 'paged', 'last=2&removed=1')));
     for (const query of ['last=5', 'last=5&plain=1']) assert.equal((await pageOf(ws2, 'paged', query)).before, null, query);
     const empty = await pageOf(ws2, 'unused', 'last=5&plain=1');

@@ -122,14 +122,14 @@ suite('hello', () => {
 suite('messages', () => {
   it('ping is answered by pong', async () => {
     const wire = await open();
-    wire.send({ type: 'ping', more: 'is ignored' });
+    wire.send({ type: 'ping', x_more: 'is ignored' });
     assert.deepEqual(Object.keys(await wire.next('pong')), ['type']);
   });
 
-  it('unknown fields are ignored, in every request', async () => {
+  it('fields that begin with x_ are free in every request, and other unknown ones are refused', async () => {
     const channel = freshChannel();
     const wire = await open();
-    const odd = { zzz: [{ deep: [null] }], Type: 'x', cursors: 1, Id: -1 };
+    const odd = { x_zzz: [{ deep: [null] }], 'x-type': 'x', x_cursor: 1, _: -1 };
     wire.send({ type: 'hello', client: 'odd', ...odd });
     await wire.next('welcome');
     assert.equal((await wire.ask({ type: 'subscribe', id: 1, channel, ...odd })).type, 'subscribed');
@@ -137,6 +137,8 @@ suite('messages', () => {
     await acked(wire, publish(channel, 2, 'x', odd));
     assert.equal((await wire.ask({ type: 'presence', id: 3, channel, ...odd })).type, 'presence');
     assert.equal((await wire.ask({ type: 'unsubscribe', id: 4, channel, ...odd })).type, 'unsubscribed');
+    assert.match((await wire.ask({ type: 'subscribe', id: 5, channel, curser: {} })).message, /curser: did you mean cursor/);
+    assert.match((await fetch(`${cluster.nodes[0].http}/welcome?clinet=ann`).then((answer) => answer.json())).message, /did you mean client/);
   });
 
   it('an invalid message is bad_message, and the connection stays open', async () => {

@@ -1,11 +1,10 @@
-// Properties of every operation in docs/openapi.yaml: equal spellings get equal answers, caches are told what to do, and a part of a
-// request is refused only if ignoring it would mislead.
+// Properties of every operation in docs/openapi.yaml: equal spellings get equal answers, caches are told what to do, and a request
+// is understood or refused.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { operationNamed, operations } from '../support/openapi.mjs';
-import { until } from '../support/process.mjs';
 import { invite } from '../support/sign_in.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { docWith, updateOf } from '../support/yjs_documents.mjs';
@@ -37,6 +36,7 @@ const QUERIES = {
 /** These succeed only for `inkmesh backup`, after the loss of a node, or while a code is shown. */
 const FAILURES = { readForBackup: 400, giveUpNodes: 409, openCode: 400 };
 const REDIRECTS = ['returnFromLogin', 'returnFromLogout'];
+const TAKE_ANY_NAME = [...REDIRECTS, 'checkHealth', 'checkReadiness', 'readBoardPage', 'readStaticFile', 'readAsset'];
 /** Their bodies differ between two identical calls. Each removal is a new stroke. */
 const VOLATILE = [
   'removeStroke',
@@ -200,17 +200,18 @@ describe('the rules of HTTP', () => {
       assert.equal((await ask(id, { headers: { 'if-match': '"a"' } })).status, plain.headers.etag ? 412 : 200);
     });
 
-    it(`${id}: unknown parameters change nothing`, async () => {
-      const query = [...(QUERIES[id] ?? []), '_=1798761600000', 'nocache', '0.731', 'gclid=1', 'order=asc', 'dry_run=false'];
+    it(`${id}: free names and cache busters change nothing`, async () => {
+      const query = [...(QUERIES[id] ?? []), '_=1798761600000', '0.731', 'x_order=asc', 'x-trace'];
       assert.deepEqual(comparable(await ask(id, { query })), comparable(await ask(id)));
     });
 
-    if (method === 'GET' || ['startDiskCheck', 'readForBackup'].includes(id)) continue;
+    if (TAKE_ANY_NAME.includes(id)) continue;
 
-    it(`${id}: a trial run is refused by name`, async () => {
-      await assertRefused(id, { query: [`dryRun=${token}`] }, 400, 'parameter dryRun is not supported');
+    it(`${id}: an unknown name is refused`, async () => {
+      await assertRefused(id, { query: [`dryRun=${token}`] }, 400, 'unknown parameter dryRun');
       await assertRefused(id, { query: [`dry_run[${token}`] }, 400, 'name not shown');
-      if (!requestBody) await assertRefused(id, { body: '{"dry_run":true}' }, 400, 'field dry_run is not supported');
+      if (!requestBody && method !== 'GET') await assertRefused(id, { body: '{"dry_run":true}' }, 400, 'the body has dry_run');
+      if (requestBody?.content?.['application/json']) await assertRefused(id, { body: '{"dry_run":true}' }, 400, 'unknown field dry_run');
     });
   }
 
@@ -220,14 +221,6 @@ describe('the rules of HTTP', () => {
     await ask('deleteDocument', { given, headers: { 'if-match': 'W/"0000000000000000"' } });
     await ask('updateDocument', { body: updateOf(docWith('c', 'd')), headers: { 'if-none-match': '*' } });
     assert.equal((await ask('readDocument')).body, body);
-  });
-
-  it('ignored parts are logged once, without their values', async () => {
-    for (const name of ['sinse', 'sinse', 'curser']) await ask('readHistory', { query: [`${name}=${token}`] });
-    await until('the second warning', async () => (await cluster.nodes[0].log()).includes('names=curser'));
-    const log = await cluster.nodes[0].log();
-    assert.equal(log.match(/a parameter that its route ignores.*names=sinse/g).length, 1);
-    assert.ok(!log.includes(token));
   });
 
   it('the largest bodies work in chunks, and one byte more names the limit', async () => {

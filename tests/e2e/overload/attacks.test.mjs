@@ -108,7 +108,7 @@ describe('sizes', () => {
 
   it('accepts a fragmented message that is split within a character, with a ping in between', async () => {
     const raw = await Raw.webSocket(port);
-    const text = Buffer.from('{"type":"hello","note":"画","client":"split"}');
+    const text = Buffer.from('{"type":"hello","x_note":"画","client":"split"}');
     const at = text.indexOf(0xe7) + 1;
     await raw.write(frame(opcode.text, text.subarray(0, at), { fin: false }));
     await raw.write(frame(opcode.ping, 'between'));

@@ -40,77 +40,79 @@ TEST(RequestInput, AllSpellingsOfACursorAreEqual) {
   }
 }
 
-TEST(RequestInput, AHistoryRefusesOnlyWhatItCannotRead) {
+TEST(RequestInput, AnImpossibleValueIsNamed) {
   for (const auto& [query, message] : Cases{{"cursor[]=1", "cursor[ORIGIN]"},
                                             {"cursor[a~00000000]=1.5", "whole number"},
                                             {"cursor[a~00000000]=1&a~00000000=2", "twice"},
                                             {"cursor[a~00000000]=1&cursor={}", "twice"},
                                             {"cursor[a~00000000]=1&since=0", "not both"},
+                                            {"since=0&last=1", "not both"},
                                             {"since=1798761600", "looks like seconds"},
                                             {"since=1798761600000", "or milliseconds"},
-                                            {"since=1798761600000000000", "microseconds"}}) {
+                                            {"since=1798761600000000000", "microseconds"},
+                                            {"last=10001", "last must be"},
+                                            {"last=", "last must be"},
+                                            {"last=-1&cursor={}", "last must be"},
+                                            {"last=%Z", "percent-encoding in last"},
+                                            {"last=1&%6Cast=1", "last twice"},
+                                            {"last=1&plain=maybe", "plain must be"}}) {
     EXPECT_THAT(error_of("GET", kStrokes + query), HasSubstr(message)) << query;
+    EXPECT_THAT(error_of("GET", "/channels/a/events?" + query), HasSubstr(message)) << query;
   }
-  for (const char* query : {"ts=1&ts=2", "0.731", "limit=5&order=asc&page=1", "sinse=1", "dry_run=1", "removed=true"})
-    EXPECT_EQ(error_of("GET", kStrokes + query, R"({"limit":1})"), "") << query;
-  const Event event = std::get<server::Allowed<Event>>(ask("GET", kStrokes + "removed=0&removed=1")).take();
-  EXPECT_TRUE(std::get<HistoryRequest>(event).removed);
+  for (const auto& [target, message] : Cases{{kStrokes + "last=1&before=null", "before must be"},
+                                             {kStrokes + "last=1&before=", "before must be"},
+                                             {kStrokes + "last=1&before=1-1-&plain=2", "plain must be"},
+                                             {kStrokes + "removed=17", "removed must be"},
+                                             {kStrokes + "removed=0&removed=1", "removed twice"},
+                                             {"/channels/a/events?lastEventId=ann", "lastEventId must be"},
+                                             {"/channels?order=name", "order must be"},
+                                             {"/channels?limit=", "limit must be"},
+                                             {"/status?node=ws%202", "node must be"},
+                                             {"/status?channel=a%20b", "channel must be"}}) {
+    EXPECT_THAT(error_of("GET", target), HasSubstr(message)) << target;
+  }
 }
 
-TEST(RequestInput, AListRefusesAFilterThatItDoesNotHave) {
-  for (const auto& [target, name] : Cases{{"/channels?user=ann", "user"},
-                                          {"/channels?Prefix=a", "Prefix"},
-                                          {"/documents?offset=50", "offset"},
-                                          {"/changes?since=7", "since"},
-                                          {"/channels?q=old", "q"},
-                                          {"/connections?sub=ann", "sub"},
-                                          {"/connections?prefix=a", "prefix"}}) {
-    EXPECT_THAT(error_of("GET", target), HasSubstr("parameter " + name + " is not supported"));
+TEST(RequestInput, AnUnknownNameIsRefusedWithTheNearestKnownOne) {
+  for (const auto& [target, message] :
+       Cases{{kStrokes + "curser={}", "unknown parameter curser: did you mean cursor?"},
+             {kStrokes + "nocache", "unknown parameter nocache"},
+             {kStrokes + "live=1", "unknown parameter live"},
+             {"/channels?prefx=a", "unknown parameter prefx: did you mean prefix?"},
+             {"/documents?order=size", "unknown parameter order: this request takes prefix, after, limit"},
+             {"/channels?a~00000000=1", "unknown parameter a~00000000"},
+             {"/channels?lastEventId=", "unknown parameter lastEventId"}}) {
+    EXPECT_THAT(error_of("GET", target), HasSubstr(message)) << target;
   }
-  for (const char* query : {"user=", "offset=0", "gclid=1&_=2", "format=json"})
-    EXPECT_EQ(error_of("GET", std::string("/channels?") + query), "") << query;
+  EXPECT_THAT(error_of("POST", kStrokes, R"({"data":1,"remove":{}})"), HasSubstr("did you mean removes?"));
+  EXPECT_THAT(error_of("POST", kStrokes, R"({"data":1,"data":1})"), HasSubstr("data twice"));
+  EXPECT_THAT(error_of("POST", kStrokes + "retry=1", R"({"data":1})"), HasSubstr("retry belongs in the JSON body"));
+  EXPECT_THAT(error_of("POST", kStrokes + "ts=1", R"({"data":1})"), HasSubstr("unknown parameter ts"));
+  EXPECT_THAT(error_of("POST", "/channels/a/signals", R"({"data":1,"too":"bob"})"), HasSubstr("did you mean to?"));
 }
 
-TEST(RequestInput, ADeletionRefusesFiltersAndConditions) {
-  for (const std::string path : {"/channels/a", "/documents/a"}) {
-    const std::string start = path + '?';
-    for (const char* query : {"older_than=7", "olderThan=7", "before=", "before=0", "client=ann", "ids[]=1", "dry-run",
-                              "dry_run=", "soft=true", "if_version="}) {
-      EXPECT_THAT(error_of("DELETE", start + query), HasSubstr("not supported")) << query;
-      EXPECT_THAT(error_of("DELETE", path, query), HasSubstr("not supported")) << query;
-    }
-    for (const char* body : {R"({"before":""})", R"({"reason":"x","seq":1})", "\xEF\xBB\xBF{\"keep\":1}", "[1]"})
-      EXPECT_THAT(error_of("DELETE", path, body), HasSubstr("Nothing was done")) << body;
-    for (const char* query :
-         {"_=1&1798761600&reason=gdpr", "force&confirm=yes&by=ann", "dry_run=false&soft=0", "a=b#c"})
-      EXPECT_EQ(error_of("DELETE", start + query), "") << query;
-    for (const char* body : {"null\n", "[]", "{}", "cleanup", R"({"before":null,"dryRun":false,"reason":"x"})",
-                             R"({"id":"1f","channel":"a","ts":1,"version":"2e"})"})
-      EXPECT_EQ(error_of("DELETE", path, body), "") << body;
-  }
+TEST(RequestInput, ARouteWithoutABodyRefusesArgumentsInOne) {
+  for (const char* body : {R"({"before":null})", "\xEF\xBB\xBF{\"before\":1}", "before=7", "x_a=1&before"})
+    EXPECT_THAT(error_of("DELETE", "/channels/a", body), HasSubstr("the body has before")) << body;
+  EXPECT_THAT(error_of("DELETE", "/channels/a", "[1]"), HasSubstr("reads no body"));
+  EXPECT_THAT(error_of("GET", kStrokes, R"({"last":5})"), HasSubstr("It takes cursor, since, last"));
+  for (const char* body : {"null\n", "[]", " {} ", "\r\n", R"({"x_reason":1})", "x_reason=gdpr"})
+    EXPECT_EQ(error_of("DELETE", "/channels/a", body), "") << body;
   EXPECT_THAT(error_of("DELETE", "/documents/k#2"), HasSubstr("%23"));
 }
 
-TEST(RequestInput, AStrokeRefusesTrialRunsConditionsAndLifetimes) {
-  const auto error_with = [](const std::string& field) {
-    return error_of("POST", kStrokes, R"({"client":"c","op":1,"data":1,)" + field + "}");
-  };
-  for (const auto& [field, message] :
-       Cases{{R"("dry_run":true)", "dry_run"}, {R"("expectedVersion":0)", "expectedVersion"}, {R"("ttl":60)", "ttl"}}) {
-    EXPECT_THAT(error_with(field), HasSubstr(message));
-  }
-  for (const char* fields :
-       {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])", R"("data":2)",
-        R"("type":"stroke","channel":"b","origin":"a~00000000","seq":1,"ts":2,"user":"ann")",
-        R"("remove":1,"retries":2,"expires_at":3,"expected_reply":4)", R"("ttl":0,"dry_run":"","if_match":false)"})
-    EXPECT_EQ(error_with(fields), "") << fields;
-}
-
-TEST(RequestInput, OtherWritesRefuseWhatTheyWouldNotDo) {
-  EXPECT_THAT(error_of("POST", "/documents/a?replace=true"), HasSubstr("replace"));
-  EXPECT_EQ(error_of("POST", "/channels/a/files?overwrite=true&ttl=&name=cat.png", "bytes"), "");
-  EXPECT_THAT(error_of("DELETE", "/channels/a/strokes/c/1", R"({"dry_run":1})"), HasSubstr("dry_run"));
-  EXPECT_EQ(error_of("DELETE", "/channels/a/strokes/c/1?user=ann", R"({"client":"c","op":1,"seq":3})"), "");
+TEST(RequestInput, WhatStockClientsAndOurCommandsSendIsAccepted) {
+  for (const char* target :
+       {"/channels/a/strokes?x_a=1&x_a=2&x-b&_=17&org.htmx.cache-buster=true&&", "/channels/a/events?once=1&0.731",
+        "/channels/a/events?once=1&1.2e-7", "/channels/a/events?lastEventId=&lastEventId={}",
+        "/channels/a/events?evs_preamble=2056&evs_buffer_size_limit=1&evs_last_event_id={}",
+        "/changes?prefix=&cursor=", "/channels?prefix=&after=", "/connections?user=&channel=", "/readyz?verbose"})
+    EXPECT_EQ(error_of("GET", target), "") << target;
+  for (
+      const std::string fields :
+      {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])",
+       R"("type":"stroke","channel":"b","origin":"a~00000000","first":1,"seq":1,"ts":2,"user":"ann","duplicate":true)"})
+    EXPECT_EQ(error_of("POST", kStrokes, R"({"client":"c","op":1,"data":1,)" + fields + "}"), "") << fields;
 }
 
 TEST(RequestInput, TheFeedFromNowHasNoChangesEvenFromAnOlderNode) {

@@ -51,7 +51,7 @@ TEST_F(RevocationCallsTest, NeedAuthAndTheRightAdminOnAllChannels) {
 
 TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
   for (const auto& [body, mistake] : std::vector<std::pair<std::string, std::string>>{
-           {"", "JSON object"},
+           {"", "expected an object"},
            {R"({"jti":"a","until":"2028-01-01"} x)", "not valid JSON"},
            {R"({"jti":"a","until":"2028-01-01")", "not valid JSON"},
            {R"({"until":"2028-01-01"})", "either sub"},
@@ -62,7 +62,7 @@ TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
            {R"({"jti":""})", "jti must be 1 to"},
            {R"({"sub":"a","until":"2028-01-01"})", "before is missing"},
            {R"({"jti":"a"})", "until is missing"},
-           {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "only the fields"},
+           {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "did you mean before?"},
            {R"({"jti":"a","before":"1970-01-01","until":"2028-01-01"})", "before must be a time"},
            {R"({"jti":"a","until":"2028-01-01T12:00:00"})", "until must be a time"},
            {R"({"sub":"a","before":"1970-01-21T19:39:21.600Z","until":"2028-01-01"})",

@@ -137,8 +137,8 @@ TEST(SignInRoutes, ABadBodyIsRefusedWithItsField) {
   Node node(auth);
   const std::string admin = app_token(kStart, 60, R"("channels":{"*":"admin"})");
   for (const auto& [body, error] : std::vector<std::pair<std::string, std::string>>{
-           {"", "JSON object"},
-           {"channel=a&right=read", "JSON object"},
+           {"", "expected an object"},
+           {"channel=a&right=read", "expected an object"},
            {R"({"channel":"a","right":"read")", "not valid JSON"},
            {R"({"channel":"a","right":"read"}{})", "not valid JSON"},
            {R"({"right":"read"})", "either channel or room"},
@@ -155,9 +155,9 @@ TEST(SignInRoutes, ABadBodyIsRefusedWithItsField) {
            {R"({"channel":"a"})", "right must be read or write"},
            {R"({"channel":"a","right":"admin"})", "right must be read or write"},
            {R"({"channel":"a","right":"read","reset":"yes"})", "reset must be true or false"},
-           {R"({"channel":"a","right":"read","rest":true})", "not rest"},
+           {R"({"channel":"a","right":"read","rest":true})", "unknown field rest: did you mean reset?"},
            {R"({"link":7})", "link must be a string"},
-           {R"({"link":"a.b.c","reset":true})", "not reset"},
+           {R"({"link":"a.b.c","reset":true})", "the body has reset"},
        }) {
     const server::HttpResponse answer = node.call("POST", "/links", admin, body);
     EXPECT_EQ(answer.status, 400) << body;
