@@ -78,7 +78,7 @@ TEST_F(Handshake, TheHeadMayHave16000BytesInAnyNumberOfLines) {
     std::string headers;
     for (int i = 0; i < lines; ++i)
       headers += "X: y\r\n";
-    const std::string target = "/ws?" + std::string(16'000 - upgrade_request("/ws?", headers).size(), 'x');
+    const std::string target = "/ws?_=" + std::string(16'000 - upgrade_request("/ws?_=", headers).size(), 'x');
     RawClient one = client();
     one.send_raw(upgrade_request(target, headers) + client_frame(kFin | kText, R"({"type":"ping"})"));
     ASSERT_EQ(status_line(one.read_head()), "HTTP/1.1 101 Switching Protocols") << lines;
