@@ -1470,7 +1470,9 @@ components:
       pattern: "^[0-9a-f]{16}$"
     Cursor:
       type: object
-      description: For each origin, the last `seq` that the reader has.
+      description: >-
+        For each origin, the last `seq` that the reader has. Keep the entry `…~identity`, which names the channel. A history or a plain stream
+        answers 400 with the problem `cursor_mismatch` to the cursor of another channel, or one with strokes that the cluster has lost.
       additionalProperties: {$ref: "#/components/schemas/Count"}
       examples: [{ws1~5k2m9x1q: 43}]
     FeedCursor:
@@ -1500,7 +1502,7 @@ components:
         problem:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
-          examples: [admin_address, listing_restricted, body_too_large, until_missing, origin_refused, token_required, token_expired, token_revoked,
+          examples: [admin_address, listing_restricted, body_too_large, cursor_mismatch, until_missing, origin_refused, token_required, token_expired, token_revoked,
             token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"

@@ -116,7 +116,7 @@ bool Failover::message(Connection& connection, std::string_view text, std::uint6
     person.live = true;
     if (fault_ns_ != 0 && person.live_ns == 0) person.live_ns = now;
   } else if (type == "subscribed") {
-    if (!person.opened && text.find(R"("cursor":{})") == std::string_view::npos) {
+    if (!person.opened && text.find(R"("mode":"full")") == std::string_view::npos) {
       throw RunFailed("a new subscription does not begin at the start: " + std::string(text.substr(0, 200)));
     }
     person.opened = true;

@@ -106,6 +106,8 @@ class Core {
   const NodeList& list_in_force() const;
   /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.
   std::optional<bool> can_send(const NodeId& peer, Capability capability) const;
+  /// True if the last process of some peer that this node has heard lacks the capability.
+  bool has_peer_without(Capability capability) const;
   /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.
   Cursor visible(const Channel& channel) const;
   /// inkmesh/core_status.h has the result.

@@ -71,6 +71,8 @@ struct ChannelStatus {
   METRIC(strokes_delivered, "strokes_delivered_total", "Strokes sent to clients, counted for each recipient.") \
   METRIC(signals_delivered, "signals_delivered_total", "Signals sent to clients, counted for each recipient.") \
   METRIC(duplicates, "duplicates_total", "Publishes that were known already and not stored again.") \
+  METRIC(cursors_ahead, "cursors_ahead_total", \
+         "Readers that were told to start over, because their cursors had strokes that no node has.") \
   METRIC(pending_acks, "acks_waiting", "Strokes that are not yet on enough disks to be acknowledged.") \
   METRIC(standins, "standins", "Channels that another node stores in place of a home that is down or slow.") \
   METRIC(pulls, "pulls_total", "Ranges of strokes that this node asked its peers for.") \
@@ -125,6 +127,7 @@ struct CoreStatus {
   // Only in /status.
   std::uint64_t channels_in_memory = 0;
   std::uint64_t copies_given_away = 0;
+  TimeUs cursor_ahead_us = 0;  ///< when `cursors_ahead` last rose
 
   // For checkers.
   std::uint64_t connections = 0;

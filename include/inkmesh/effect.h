@@ -229,6 +229,8 @@ struct Compact {
   std::uint64_t removed_at = 0;  ///< deleted strokes go to the history with this time; 0: they do not
   /// Delete from the history what went there before that time, what is older than `keep_since`, and what was removed for good.
   std::optional<std::uint64_t> forget_before = {};
+  TimeUs keys_since =
+      0;  ///< gaps forget the idempotency keys of expired strokes before that time (model/idempotency_keys.h)
 };
 
 /// Delete everything of a channel. All its Appends have been answered. Answered by Erased.

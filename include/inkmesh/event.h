@@ -106,8 +106,8 @@ struct Publish {
   Channel channel;
   ClientName client;
   Op op = 0;
-  std::string data;  ///< may be empty if there are `removes`
-  bool retry = false;
+  std::string data;    ///< may be empty if there are `removes`
+  bool retry = false;  ///< an earlier attempt may have stored it. Only then can a gap with its op acknowledge it
   /// The committed stroke of this (channel, client, op), looked up in the store just before the step. The core itself
   /// knows the ops whose strokes are not committed yet.
   std::optional<KnownOp> known = {};
@@ -123,6 +123,11 @@ struct Publish {
   std::uint64_t share = 0;                 ///< see ConnOpened
   bool replaces = false;                   ///< it is a version of the shape whose stroke it removes
   RangeSet finished = {};                  ///< only the core sets it: the marks of the shapes that it finishes
+  bool checks_op = false;                  ///< a node that is no home asks its peers for the op, as for a retry
+  bool has_asked_peers = false;            ///< only the core sets it
+  bool replaces_expunged = false;          ///< only the core sets it: nothing is left of the shape that it replaces
+  /// With `retry`: `client` is only a name that an earlier attempt may have had. If that has no such stroke, this name is used.
+  ClientName next_client = {};
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -239,6 +244,7 @@ struct Compacted {
   std::uint64_t oldest_removed = 0;
   TimeUs oldest_removed_ts = 0;
   std::uint64_t freed_bytes = 0;  ///< by which StoredChannel::bytes has shrunk
+  bool has_keys = false;          ///< gaps still have keys that a later Compact::keys_since forgets
 };
 
 /// The answer to an Erase.

@@ -59,11 +59,13 @@ struct GossipMessage {
 enum class Capability : std::uint64_t {
   none = 0,
   backup_notices = 2048,  ///< BackupNotice
+  hashed_names = 4096,    ///< no message: it can give guests hashed names (access/client_names.h)
 };
 /// The bits of messages that every peer understands. A process that lacks one is refused: see wire::is_outdated().
 constexpr std::uint64_t kRequiredCapabilities = 128 | 256 | 512 | 1024;
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = kRequiredCapabilities | static_cast<std::uint64_t>(Capability::backup_notices);
+constexpr std::uint64_t kCapabilities = kRequiredCapabilities | static_cast<std::uint64_t>(Capability::backup_notices) |
+                                        static_cast<std::uint64_t>(Capability::hashed_names);
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {

@@ -77,6 +77,7 @@
   X(removed_node_running, note, "A node that was removed is still running.", "Run `inkmesh retire` on its server.") \
   X(store_filling, note, "The store is 70 % full, or will be full within a week. The text names its largest drawings.", "Delete those that are not needed, set `size_limits`, or give the store more space.") \
   X(history_trimmed, note, "The store has dropped erased strokes early, for lack of space.", "Give the store more space.") \
+  X(cursors_ahead, note, "Readers had strokes that no node has, and were told to start over.", "None after a restore. Otherwise check whether a disk was rolled back, and restore a newer backup.") \
   X(loopback_for_clients, note, "The node listens for clients only on a loopback address.", "None if a proxy runs on the same machine. Otherwise use another address.") \
   X(open_to_all, note, "Everybody who reaches a client port can read and write all drawings.", "Set up `auth`, unless you want this.") \
   X(links_unencrypted, note, "Links between nodes are not encrypted.", "Give the nodes keys, unless their network is private.") \
@@ -84,6 +85,7 @@
   X(listing_restricted, refusal, "The cluster has no `auth`, so only local callers get the names of drawings.", "Ask at the admin address, or on the node's machine without a proxy.") \
   X(body_too_large, refusal, "The request's body is over the limit of its route.", "Send smaller parts. For a Yjs document, you can also raise `limits.document_message`.") \
   X(until_missing, refusal, "The node cannot know when the revoked tokens expire.", "Add `until` to the revocation.") \
+  X(cursor_mismatch, refusal, "The cursor or event id belongs to another channel, or has strokes that the cluster has lost.", "Discard what you have read, and start again without it.") \
   X(origin_refused, refusal, "`origins` does not list the page's origin.", "Add the origin to the cluster file, and reload.") \
   X(token_required, refusal, "The client has sent no token, and `auth.anonymous` allows nothing.", "Send a token. If you did, check that no proxy removes it.") \
   X(token_expired, refusal, "The token has expired.", "Get a new token.") \

@@ -122,6 +122,13 @@ std::optional<bool> Core::can_send(const NodeId& peer, Capability capability) co
   return parts_->membership.reachable(*node) && parts_->membership.understands(*node, capability);
 }
 
+bool Core::has_peer_without(Capability capability) const {
+  const std::vector<core::NodeIx>& contacts = parts_->cluster.contacts();
+  return std::any_of(contacts.begin(), contacts.end(), [&](core::NodeIx peer) {
+    return parts_->membership.process(peer).profile && !parts_->membership.understands(peer, capability);
+  });
+}
+
 bool Core::reading() const {
   return parts_->subscriptions.reading() || parts_->pull_server.reading() || parts_->delayed.clients_wait();
 }

@@ -129,6 +129,8 @@ CoreStatus Core::Parts::status() {
   status.busy_channels = busy_channels();
   status.connections = connections.size();
   subscriptions.report(status);
+  status.cursors_ahead = cursor_checks.ahead();
+  status.cursor_ahead_us = cursor_checks.last_ahead_us();
   status.signals_delivered = signals.delivered();
   status.channels = logs.held_channels();
   status.channels_in_memory = logs.channels().size();

@@ -1,15 +1,22 @@
 #include "inkmesh/cursor.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <numeric>
 #include <utility>
 #include <vector>
 
+#include "base/hex.h"
+
 namespace inkmesh {
 namespace {
 
 using Entry = Cursor::Map::value_type;
+
+/// With it, a label has the form of an origin, as nodes of release 1.0.0 demand. No epoch has the letter i.
+constexpr std::string_view kLabelEnd = "~identity";
+constexpr unsigned kLabelDigits = 2 * sizeof(CursorLabel);
 
 bool before(const Entry& entry, std::string_view origin) {
   return entry.first < origin;
@@ -20,6 +27,13 @@ bool not_ascending(const Entry& a, const Entry& b) {
 }
 
 }  // namespace
+
+CursorLabel label_in(std::string_view key) {
+  if (key.size() != kLabelDigits + kLabelEnd.size() || key.substr(kLabelDigits) != kLabelEnd) return 0;
+  CursorLabel label = 0;
+  const char* const end = key.data() + kLabelDigits;
+  return std::from_chars(key.data(), end, label, 16).ptr == end ? label : 0;
+}
 
 Cursor::Cursor(Map seqs) : seqs_(std::move(seqs)) {
   if (std::adjacent_find(seqs_.begin(), seqs_.end(), not_ascending) != seqs_.end()) {
@@ -39,8 +53,19 @@ Cursor::Cursor(Map seqs) : seqs_(std::move(seqs)) {
     }
     seqs_ = std::move(sorted);
   }
+  for (const auto& [key, seq] : seqs_) {
+    if (seq == 0) add_label(label_in(key));
+  }
   const auto zero = [](const Entry& entry) { return entry.second == 0; };
   seqs_.erase(std::remove_if(seqs_.begin(), seqs_.end(), zero), seqs_.end());
+}
+
+void Cursor::add_label(CursorLabel label) {
+  if (label != 0 && label != label_) label_ ^= label;
+}
+
+std::string Cursor::label_key() const {
+  return hex_of(label_, kLabelDigits).append(kLabelEnd);
 }
 
 Cursor::Map::iterator Cursor::place(std::string_view origin) {
@@ -74,6 +99,7 @@ void Cursor::raise(const Origin& origin, Seq seq) {
 }
 
 void Cursor::merge(const Cursor& other) {
+  add_label(other.label_);
   if (covers(other)) return;
   Map both;
   both.reserve(seqs_.size() + other.seqs_.size());

@@ -56,7 +56,7 @@ std::string_view boolean(bool value) {
 }
 
 std::size_t bytes_of(const Cursor& cursor) {
-  return 2 + cursor.size() * (kOriginBytesMax + kNumberChars);
+  return 2 + (cursor.size() + 1) * (kOriginBytesMax + kNumberChars);
 }
 
 std::size_t bytes_of(const std::vector<Present>& present) {
@@ -211,10 +211,10 @@ static_assert(kErrors.size() == static_cast<std::size_t>(ErrorCode::unavailable)
 void append_cursor(std::string& out, const Cursor& cursor) {
   out.push_back('{');
   std::string_view comma;
-  for (const auto& [origin, seq] : cursor.seqs()) {
-    put(out, comma, "\"", origin, "\":", seq);
+  cursor.write_entries([&](const std::string& key, Seq seq) {
+    put(out, comma, "\"", key, "\":", seq);
     comma = ",";
-  }
+  });
   out.push_back('}');
 }
 

@@ -100,8 +100,10 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
   std::string_view key;
   while (scanner.next_member(key)) {
     JsonSlice slice;
-    auto& [origin, ranges] = entries.emplace_back();
-    origin = text_of({key, JsonKind::string}).value_or(std::string());
+    std::string name = text_of({key, JsonKind::string}).value_or(std::string());
+    // A program clears a drawing by listing each entry of its cursor.
+    if (label_in(name) != 0 && scanner.value(slice)) continue;
+    auto& [origin, ranges] = entries.emplace_back(std::move(name), RangeSet::Ranges());
     if (!valid_origin(origin)) return "removes names an origin that no node has: " + std::string(key);
     if (ends_with(origin, core::kFinished)) return "removes has a key that only nodes write: " + std::string(key);
     if (!scanner.value(slice) || !scan_ranges(slice.text, ranges)) return std::string(expected);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { withoutZeros } from '../e2e/support/checker.mjs';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { rawMembers } from '../e2e/support/json_raw.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
@@ -80,7 +81,7 @@ async function readOnce(node, channel, cursor, query) {
       strokes.push({ ...JSON.parse(text), ...(data !== undefined && { data }) });
     }
     cursor = page.cursor;
-    if (!page.more) return { strokes, cursor, complete: page.complete };
+    if (!page.more) return { strokes, cursor: withoutZeros(cursor), complete: page.complete };
   }
 }
 

@@ -11,6 +11,7 @@ export class BlockedClient {
   /** For each transport, the acks and strokes that arrived while it was in use. */
   counts = { http: { acks: 0, strokes: 0 }, websocket: { acks: 0, strokes: 0 } };
   #client;
+  #checker;
 
   /**
    * @param {object} options
@@ -38,6 +39,7 @@ export class BlockedClient {
     });
     client.on('unauthorized', ({ message }) => checker.violation(`${name}: ${message}`));
     world.clients.push({ cut: () => token && client.setToken(token), end: () => client.close() });
+    this.#checker = checker;
     this.violation = (text) => checker.violation(`${name}: ${text}`);
   }
 
@@ -50,7 +52,9 @@ export class BlockedClient {
         strokes.push(...more);
         this.counts[this.#client.state.transport].strokes += more.length;
       });
-      subscription.on('reset', () => strokes.length > 0 && this.violation(`${channel} starts over, although it has a cursor`));
+      subscription.on('reset', () => {
+        if (!strokes.splice(0).some(({ origin }) => this.#checker.mayBeLost(origin))) this.violation(`${channel} starts over, although its cursor fits`);
+      });
       subscription.on('refused', ({ message }) => this.violation(`${channel} is refused: ${message}`));
     }
   }

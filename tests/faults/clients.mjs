@@ -84,6 +84,10 @@ export class FaultChecker extends Checker {
   mayLoseUnacknowledged(node) {
     this.forgetful.add(node);
   }
+  /** Whether clients may have strokes of the origin that no node has. Only then may a node tell them to start over. */
+  mayBeLost(origin) {
+    return this.hasPermanentFault || this.forgetful.has(origin.split('~')[0]);
+  }
 
   content(channel, stroke, where) {
     super.content(channel, withPlainClient(stroke), where);
@@ -179,8 +183,7 @@ export class FaultChecker extends Checker {
    * unacknowledged strokes, or beside a permanent fault. history() finds any acknowledged stroke among those.
    */
   difference(channel, answers) {
-    const mayBeAhead = (origin) => this.hasPermanentFault || this.forgetful.has(origin.split('~')[0]);
-    const capped = ([origin, seq]) => [origin, mayBeAhead(origin) ? Math.min(seq, answers[0].cursor[origin] ?? 0) : seq];
+    const capped = ([origin, seq]) => [origin, this.mayBeLost(origin) ? Math.min(seq, answers[0].cursor[origin] ?? 0) : seq];
     const followers = new Map([...this.followers].map(([name, follower]) =>
       [name, { ...follower, position: Object.fromEntries(Object.entries(follower.position).map(capped)) }]));
     return super.difference.call({ ...this, followers }, channel, answers);

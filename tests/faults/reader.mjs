@@ -110,7 +110,12 @@ export class Reader extends EventEmitter {
     if (type === 'subscribed') {
       ++this.connections;
       if (this.#lastId) ++this.counts[this.#opened.hasId ? 'resumed' : 'reopened'];
-      else this.position = { ...message.cursor };
+      const startsOver = this.#lastId && message.mode === 'full';
+      if (startsOver && !Object.keys(this.position).some((origin) => this.world.checker.mayBeLost(origin))) {
+        this.#violation('it must start over, although its cursor fits');
+      }
+      if (startsOver) this.strokes.length = 0;
+      if (startsOver || !this.#lastId) this.position = { ...message.cursor };
     }
     for (const entry of entriesOf(message)) {
       this.strokes.push(entry);

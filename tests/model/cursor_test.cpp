@@ -16,6 +16,31 @@ TEST(Cursor, AMissingOriginIsZeroAndZeroIsNotStored) {
   EXPECT_TRUE(cursor.empty());
 }
 
+TEST(Cursor, ALabelIsItsLastEntryAndHasTheFormOfAnOrigin) {
+  const Cursor cursor(Cursor::Map{{"00ab12cd~identity", 0}, {kA, 3}});
+  EXPECT_EQ(cursor.label(), 0xab12cdU);
+  EXPECT_EQ(cursor.size(), 1U);
+  std::string text;
+  cursor.write_entries([&text](const std::string& key, Seq seq) {
+    EXPECT_TRUE(valid_origin(key));
+    text += key + ":" + std::to_string(seq) + " ";
+  });
+  EXPECT_EQ(text, kA + ":3 00ab12cd~identity:0 ");
+  for (const char* key : {"ab12cd~identity", "00ab12cx~identity", "00ab12cd~5k2m9x1q", ""})
+    EXPECT_EQ(label_in(key), 0U) << key;
+}
+
+TEST(Cursor, TheLabelsOfTwoChannelsFitNeither) {
+  const Cursor a(Cursor::Map{{"0000000a~identity", 0}});
+  Cursor both(Cursor::Map{{"0000000b~identity", 0}});
+  both.merge(Cursor());
+  EXPECT_EQ(both.label(), 0xbU);
+  both.merge(a);
+  for (const CursorLabel label : {0U, 0xaU, 0xbU})
+    EXPECT_NE(both.label(), label);
+  EXPECT_EQ(Cursor(Cursor::Map{{"0000000a~identity", 0}, {"0000000b~identity", 0}}).label(), both.label());
+}
+
 TEST(Cursor, RaiseNeverGoesBack) {
   Cursor cursor;
   cursor.raise(kA, 5);

@@ -61,6 +61,8 @@ void PlainReader::connect(NodeIndex node, std::size_t events_max) {
     if (stroke->seq > at_node.at(stroke->origin)) unknown_later_.insert(painting::place_of(*stroke));
   }
   conn_ = node_->server().open(*this, 1, ConnKind::plain);
+  // It goes on after strokes that it has shown were lost.
+  start_.cursor.set_label(0);
   node_->feed(Subscribe{conn_, 1, channel_, start_});
 }
 

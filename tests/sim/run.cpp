@@ -77,6 +77,7 @@ class Work {
     }
     world_.agenda().at(when, [this, index, node, slow, opens] {
       SimClient& client = world_.client("c" + std::to_string(index + 1), node);
+      if (index % 2 == 0) client.keep_labels();
       if (slow) client.set_us_per_kib(world_.options().slow_us_per_kib);
       for (const Channel& channel : opens)
         client.subscribe(channel, beginning());
@@ -87,6 +88,7 @@ class Work {
     SimClient& stream =
         world_.client("s" + std::to_string(index + 1), static_cast<NodeIndex>(random_.below(world_.size())));
     stream.set_stream();
+    if (index % 2 == 0) stream.keep_labels();
     if (index < world_.options().slow_readers) stream.set_us_per_kib(world_.options().slow_us_per_kib);
     stream.subscribe(random_.pick(channels_), beginning());
   }

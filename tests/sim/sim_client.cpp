@@ -145,11 +145,13 @@ void SimClient::send_subscribe(const Channel& channel, Subscription& subscriptio
   subscription.answered = subscription.live = subscription.complete = false;
   StartAt start = subscription.from;
   if (subscription.ever) start = StartAt{StartAt::Kind::cursor, subscription.seen, 0};
+  if (!keeps_labels_) start.cursor.set_label(0);
   subscription.asked = start.cursor;
-  if (start.kind == StartAt::Kind::last) {
-    subscription.at_node = {};
+  if (start.kind == StartAt::Kind::last || start.cursor.label() != 0) {
+    Cursor& at_node = start.kind == StartAt::Kind::last ? subscription.at_node : subscription.at_resume;
+    at_node = {};
     for (const StoredHead& head : wiring_.nodes[node_]->store().heads()) {
-      if (head.channel == channel) subscription.at_node.set(head.origin, head.seq);
+      if (head.channel == channel) at_node.set(head.origin, head.seq);
     }
   }
   requests_[last_request_] = Request{channel, 0};
@@ -175,7 +177,9 @@ void SimClient::on(const SendSubscribed& subscribed) {
     violation(subscribed.channel, "delta begins at " + sim::describe(subscribed.cursor) + ", its cursor was " +
                                       sim::describe(subscription.asked));
   }
-  if (from_cursor && subscribed.mode != Mode::delta && !subscription.asked.empty()) {
+  if (subscribed.mode == Mode::full && subscription.asked.label() != 0) {
+    start_over(subscribed.channel, subscription);
+  } else if (from_cursor && subscribed.mode != Mode::delta && !subscription.asked.empty()) {
     violation(subscribed.channel, "the answer to its cursor is not a delta");
   }
   if (subscribed.mode == Mode::full && !subscribed.cursor.empty()) {
@@ -185,6 +189,25 @@ void SimClient::on(const SendSubscribed& subscribed) {
   subscription.answered = true;
   subscription.ever = true;
   subscription.seen = subscribed.cursor;
+}
+
+/// A cursor of this channel may be refused only for a stroke that the node lacks, and whose origin has ended.
+void SimClient::start_over(const Channel& channel, Subscription& subscription) {
+  const auto is_past_end = [&](const auto& entry) {
+    const auto runs = [&entry](const auto& node) { return node->up() && node->origin() == entry.first; };
+    return subscription.at_resume.at(entry.first) < entry.second &&
+           std::none_of(wiring_.nodes.begin(), wiring_.nodes.end(), runs);
+  };
+  const Cursor::Map& asked = subscription.asked.seqs();
+  if (subscription.asked.label() == label_of(channel_hash(channel)) &&
+      std::none_of(asked.begin(), asked.end(), is_past_end)) {
+    violation(channel, "it must start over, although its cursor " + sim::describe(subscription.asked) + " fits");
+  }
+  ++subscription.restarts;
+  subscription.from = {};
+  subscription.start = {};
+  subscription.strokes.clear();
+  subscription.removed = {};
 }
 
 void SimClient::on(const SendUnsubscribed& unsubscribed) {

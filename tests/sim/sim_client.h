@@ -65,6 +65,10 @@ class SimClient : public ServerUser {
   void set_stay(bool stay) {
     stay_ = stay;
   }
+  /// It sends its cursors with their labels, so nodes check them. Otherwise they are like cursors that were built by hand.
+  void keep_labels() {
+    keeps_labels_ = true;
+  }
   /// Its connections are event streams. It may then only subscribe, to one channel.
   void set_stream() {
     is_stream_ = true;
@@ -81,9 +85,11 @@ class SimClient : public ServerUser {
     bool ever = false;      ///< answered at least once, so that `seen` is its cursor
     bool overlaps = false;  ///< strokes of an earlier subscription on this connection may still arrive
     RequestId request = 0;  ///< 0: none on this connection
+    unsigned restarts = 0;  ///< how often a node has refused its cursor
     Cursor seen;
     Cursor start;      ///< of the first answer
     Cursor at_node;    ///< with StartAt::Kind::last: what the node had stored when it got the first request
+    Cursor at_resume;  ///< the same for the last request whose cursor had a label
     Cursor asked;      ///< the cursor that was sent last
     Strokes strokes;   ///< gaps too
     RangeSet removed;  ///< what the strokes and gaps have named
@@ -186,6 +192,7 @@ class SimClient : public ServerUser {
   std::string signal_data() const;
   void on(const DeliverSignals& deliver);
   void on(const SendSubscribed& subscribed);
+  void start_over(const Channel& channel, Subscription& subscription);
   void on(const SendLive& live);
   void on(const SendUnsubscribed& unsubscribed);
   void on(const DeliverStrokes& deliver);
@@ -207,6 +214,7 @@ class SimClient : public ServerUser {
   NodeIndex node_;
   bool stay_ = false;
   bool is_stream_ = false;
+  bool keeps_labels_ = false;
   SimUs us_per_kib_ = 0;
   State state_ = State::idle;
   std::uint64_t session_ = 0;

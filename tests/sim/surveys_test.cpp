@@ -58,6 +58,29 @@ std::set<Channel> draw(Scene& scene, NodeIndex node, const std::string& prefix, 
   return channels;
 }
 
+TEST(Feed, StartsAgainForACursorThatHasSkippedChangesOfThePrefix) {
+  Scene scene(calm(3, 2, 2));
+  draw(scene, 0, "a_", 2);
+  draw(scene, 0, "b_", 2);
+  scene.world.run_for(2_s);
+  const auto read = [&](const std::string& prefix, const Cursor& cursor, bool starts_now = false) {
+    return std::get<surveys::FeedPage>(
+        ask(scene, 1, {ChangesWanted{{}, prefix, 99}, cursor, {}, starts_now}).page.value());
+  };
+  Cursor of_a = read("a_", {}).cursor;
+  for (const std::string prefix : {"b_", "a", ""}) {
+    const surveys::FeedPage page = read(prefix, of_a);
+    EXPECT_TRUE(page.is_reset) << prefix;
+    EXPECT_EQ(page.changes.size(), prefix.empty() ? 4U : 2U) << prefix;
+    EXPECT_FALSE(read(prefix, page.cursor).is_reset) << prefix;
+  }
+  const auto continues = [](const surveys::FeedPage& page) { return !page.is_reset && page.changes.empty(); };
+  EXPECT_TRUE(continues(read("a_1", of_a)));
+  EXPECT_TRUE(continues(read("b_", read("a_", {}, true).cursor)));
+  of_a.set_label(0);
+  EXPECT_TRUE(continues(read("b_", of_a)));
+}
+
 TEST(PeerStatus, ComesFromTheAskedNodeOrNotAtAll) {
   Scene scene(calm(3, 2, 2));
   const surveys::Request request{StatusWanted{"drawing"}, {}, {"ws3"}};

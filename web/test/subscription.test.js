@@ -6,6 +6,7 @@ import { settle } from './support/fake_clock.mjs';
 const CHANNEL = 'drawing_a';
 const A = 'ws1~aaaaaaaa';
 const B = 'ws2~bbbbbbbb';
+const LABEL = '1a2b3c4d~identity';
 
 /** A client that has requested the channel, and the node's side of the connection. */
 async function open(options = {}, subscribeOptions) {
@@ -185,6 +186,35 @@ test('if a node answers a cursor with the whole drawing, reset is emitted first'
   await node.strokes(stroke(A, 1));
   assert.deepEqual(events, ['reset']);
   assert.deepEqual(violations, []);
+});
+
+test('a saved cursor gets the label of the channel, and keeps it', async () => {
+  const { node, subscription, events } = await open({}, { cursor: { [A]: 1 } });
+  await node.subscribed('delta', { [A]: 1, [LABEL]: 0 });
+  await node.strokes(stroke(A, 2));
+  await node.reconnect();
+  assert.deepEqual(node.requests[0].cursor, { [A]: 2, [LABEL]: 0 });
+  assert.deepEqual([subscription.cursor, events], [node.requests[0].cursor, []]);
+});
+
+test('after a cursor that does not fit, each subscription starts again in its own way', async () => {
+  const { client, node, got, events, violations } = await open();
+  await node.subscribed('full', { [LABEL]: 0 });
+  const news = [];
+  const newcomer = client.subscribe(CHANNEL, { live: true });
+  newcomer.on('strokes', (strokes) => news.push(...strokes.map(({ origin }) => origin)));
+  newcomer.on('reset', () => news.push('reset'));
+  await node.subscribed('live', { [LABEL]: 0 });
+  await node.strokes(stroke(A, 1), stroke(A, 2));
+  await node.reconnect();
+  await node.subscribed('full', { [LABEL]: 0 });
+  assert.equal(node.requests.at(-1).live, true);
+  await node.subscribed('live', { [A]: 1, [LABEL]: 0 });
+  assert.deepEqual(node.requests.at(-1).cursor, { [LABEL]: 0 });
+  await node.subscribed('delta', { [LABEL]: 0 });
+  await node.strokes(stroke(A, 1), stroke(B, 1));
+  assert.deepEqual([events, got.slice(2), violations], [['reset'], [`${A} 1`, `${B} 1`], []]);
+  assert.deepEqual(news, [A, A, 'reset', B]);
 });
 
 test('a cursor that does not fit into a message of this node is left out, also with long node ids', async () => {

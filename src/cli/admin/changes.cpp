@@ -104,7 +104,8 @@ class ChangesCommand {
     std::string lines;
     if (page.fields().flag("reset")) {
       console_.warn(
-          "the store of a node does not know the cursor, probably because it was restored or replaced. Its drawings "
+          "a node does not know the cursor, because that is for another prefix, or the store was restored or replaced. "
+          "Its drawings "
           "are listed again. If you keep a copy, compare it with `inkmesh list`");
       if (arguments_.json) lines = "{\"reset\":true}\n";
     }

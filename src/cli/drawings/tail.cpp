@@ -198,7 +198,10 @@ void ChannelReader::take_subscribed(const JsonObject& message, ReaderNews& news)
   } else {
     if (mode == "reset") news.note = "the drawing was reset: it starts again from its first stroke";
     if (mode == "full" && has_cursor() && !cursor_.empty()) {
-      news.note = "the strokes are repeated from the first one, because the cursor is too long or unknown to the node";
+      news.note =
+          "the strokes are repeated from the first one, so discard earlier ones: the cursor belongs to another "
+          "channel, has "
+          "strokes that the cluster has lost, or is too long";
     }
     if (mode == "last" && !message.raw("before").empty()) news.note = how_to_scroll_back(message.text("before"));
     cursor_ = *cursor;
@@ -248,20 +251,19 @@ void ChannelReader::add_violation(ReaderNews& news, std::string text) {
 std::optional<Cursor> cursor_of(std::string_view json) {
   const auto object = slice_object(json);
   if (!object) return std::nullopt;
-  Cursor cursor;
+  Cursor::Map entries;
   for (const JsonObject::Member& member : object->members()) {
     const auto seq = config::parse_whole(member.raw);
     if (!valid_origin(member.name) || !seq || *seq > kNumberMax) return std::nullopt;
-    cursor.set(member.name, *seq);
+    entries.emplace_back(member.name, *seq);
   }
-  return cursor;
+  return Cursor(std::move(entries));
 }
 
 std::string json_of(const Cursor& cursor) {
   JsonWriter json;
   json.begin_object();
-  for (const auto& [origin, seq] : cursor.seqs())
-    json.member(origin, seq);
+  cursor.write_entries([&json](const std::string& key, Seq seq) { json.member(key, seq); });
   return json.end_object().take();
 }
 

@@ -5,6 +5,7 @@
 #include "core/clients/backlogs.h"
 #include "core/clients/busy_channels.h"
 #include "core/clients/connections.h"
+#include "core/clients/cursor_checks.h"
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
 #include "core/clients/lingering_interest.h"
@@ -40,6 +41,7 @@ struct ClientParts {
   Orphans orphans;
   NewestStarts newest;
   PaintedSearch painted;
+  CursorChecks cursor_checks;
   HistoryPages history_pages;
   Subscriptions subscriptions;
   LingeringInterest lingering;

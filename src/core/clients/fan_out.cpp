@@ -9,6 +9,7 @@
 
 #include "base/invariant.h"
 #include "base/sorted.h"
+#include "core/clients/cursor_checks.h"
 
 namespace inkmesh::core {
 namespace {
@@ -79,8 +80,7 @@ std::size_t id_bytes_of(const Cursor& cursor, std::size_t stroke_bytes) {
   constexpr std::size_t number_bytes = 10;
   constexpr std::size_t event_bytes = std::size_t{24} << 10;  // of strokes that share one id
   std::size_t bytes = 0;
-  for (const auto& [origin, seq] : cursor.seqs())
-    bytes += origin.size() + number_bytes;
+  cursor.write_entries([&bytes](const std::string& key, Seq /*seq*/) { bytes += key.size() + number_bytes; });
   return bytes * (1 + stroke_bytes / event_bytes);
 }
 
@@ -171,7 +171,7 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
   Strokes kept = std::exchange(audience.kept, {});
   std::shared_ptr<const Cursor> cursor;
   if (!kept.empty() && std::any_of(audience.following.begin(), audience.following.end(), needs_whole_cursor))
-    cursor = std::make_shared<const Cursor>(cursor_before(log, kept));
+    cursor = std::make_shared<const Cursor>(labelled(log, cursor_before(log, kept)));
   for (auto begin = kept.begin(), end = begin; begin != kept.end() && !audience.following.empty(); begin = end) {
     DeliverStrokes part;
     while (end != kept.end() && part.credit_bytes < kSentTogetherBytes)

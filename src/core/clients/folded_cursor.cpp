@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/cursor_checks.h"
 #include "model/state_hash.h"
 
 namespace inkmesh::core {
@@ -22,7 +23,7 @@ std::uint64_t summand(const Origin& origin, Seq seq) {
 
 }  // namespace
 
-FoldedCursor::FoldedCursor(const ChannelLog& log, const Cursor& cursor) : listed_(cursor) {
+FoldedCursor::FoldedCursor(const ChannelLog& log, const Cursor& cursor) : listed_(labelled(log, cursor)) {
   if (cursor.size() <= kListedOrigins) return;
   TimeUs first_unread_ts = kNumberMax;
   for (const auto& [origin, origin_log] : log.origins) {
@@ -73,7 +74,9 @@ void FoldedCursor::fold(const ChannelLog& log, TimeUs before_ts) {
       upto_ = std::max({upto_, origin_log->ts(), TimeUs{1}});
     }
   }
+  const CursorLabel label = listed_.label();
   listed_ = Cursor(std::move(kept));
+  listed_.set_label(label);
 }
 
 Cursor FoldedCursor::id() const {
@@ -112,15 +115,6 @@ std::optional<Cursor> unfolded(const ChannelLog& log, const Cursor& id) {
     }
   }
   return std::nullopt;
-}
-
-SendError unfolding_error(ConnId conn, std::optional<RequestId> id, bool is_complete) {
-  constexpr std::uint32_t retry_ms = 1000;
-  if (!is_complete)
-    return {conn, id, ErrorCode::unavailable, "this node lacks old strokes that the event id refers to", retry_ms};
-  return {conn, id, ErrorCode::bad_message,
-          "the event id does not fit this channel, whose old strokes may have been lost or restored since: "
-          "start again without the id"};
 }
 
 }  // namespace inkmesh::core

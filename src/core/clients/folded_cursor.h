@@ -16,7 +16,6 @@
 
 #include "core/log/channel.h"
 #include "inkmesh/cursor.h"
-#include "inkmesh/effect.h"
 
 namespace inkmesh::core {
 
@@ -42,7 +41,5 @@ class FoldedCursor {
 
 /// The cursor that `id` stands for. Nothing: the node's heads do not fit its checksum.
 std::optional<Cursor> unfolded(const ChannelLog& log, const Cursor& id);
-/// The answer to a request whose cursor does not unfold. `is_complete`: the node has the channel's whole history.
-SendError unfolding_error(ConnId conn, std::optional<RequestId> id, bool is_complete);
 
 }  // namespace inkmesh::core

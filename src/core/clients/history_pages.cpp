@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/clients/fan_out.h"
-#include "core/clients/folded_cursor.h"
 #include "core/clients/page_limits.h"
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
@@ -143,10 +142,10 @@ void HistoryPages::read(PendingPage page) {
   if (page.log->withheld.has_no_history) page.request.removed = false;
   if (page.request.is_plain) return find_painted(std::move(page));
   if (page.request.start.kind == StartAt::Kind::last) return find_newest(std::move(page));
-  if (Cursor& cursor = page.request.start.cursor; is_folded(cursor)) {
-    std::optional<Cursor> whole = unfolded(*page.log, cursor);
-    if (!whole) return turn_.emit(unfolding_error(page.request.conn, std::nullopt, is_complete(*page.log, page)));
-    cursor = std::move(*whole);
+  page.complete = !page.request.stored_only && is_complete(*page.log, page);
+  if (auto refusal = cursors_.check(*page.log, page.request.start.cursor, page.complete)) {
+    refusal->conn = page.request.conn;
+    return turn_.emit(std::move(*refusal));
   }
   const bool removed = page.request.removed;
   if (removed && removed_reads_ + fillings_.size() >= kFillingsMax) {
@@ -157,7 +156,6 @@ void HistoryPages::read(PendingPage page) {
     (removed ? removed_queue_ : queue_).push_back(std::move(page));
     return;
   }
-  page.complete = !page.request.stored_only && is_complete(*page.log, page);
   page.search_version = page.log->duplicate_search.version;
   Read read;
   read.channel = page.request.channel;
@@ -200,6 +198,7 @@ void HistoryPages::on_read(const PendingPage& asked, const ReadDone& done) {
   page.channel = asked.request.channel;
   page.strokes = log.may_have_orphans() ? reported_part(log, done.strokes) : done.strokes;
   page.cursor = done.after;
+  page.cursor.set_label(asked.request.start.cursor.label());
   page.more = done.more;
   page.before = asked.newest.before;
   page.complete = done.damaged.empty() && asked.complete;
@@ -229,6 +228,8 @@ void HistoryPages::answer(HistoryPage page) {
   for (StrokePtr& stroke : page.strokes)
     stroke = log.withheld.for_client(stroke);
   page.complete = page.complete && !page.more;
+  // An empty cursor fits every channel, and tells programs that nobody has drawn on this one.
+  page.cursor = page.cursor.empty() ? Cursor() : labelled(log, std::move(page.cursor));
   turn_.emit(std::move(page));
 }
 

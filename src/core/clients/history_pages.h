@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/cursor_checks.h"
 #include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/clients/painted_search.h"
@@ -38,10 +39,11 @@ namespace inkmesh::core {
 class HistoryPages : Basics {
  public:
   /// `pages_max`: requests that wait for their answer. More are refused.
-  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, NewestStarts& newest, PaintedSearch& painted,
-               std::size_t pages_max)
+  HistoryPages(const Basics& basics, CatchUp& catch_up, CursorChecks& cursors, Orphans& orphans, NewestStarts& newest,
+               PaintedSearch& painted, std::size_t pages_max)
       : Basics(basics),
         catch_up_(catch_up),
+        cursors_(cursors),
         orphans_(orphans),
         newest_(newest),
         painted_(painted),
@@ -110,6 +112,7 @@ class HistoryPages : Basics {
   void answer(HistoryPage page);
 
   CatchUp& catch_up_;
+  CursorChecks& cursors_;
   Orphans& orphans_;
   NewestStarts& newest_;
   PaintedSearch& painted_;

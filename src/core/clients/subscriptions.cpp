@@ -47,7 +47,7 @@ Recipients only(ConnId conn) {
 
 /// The cursor as `subscribed` and `live` tell it to that connection.
 Cursor told_cursor(ConnId conn, const ChannelLog& log, const Cursor& cursor) {
-  return is_plain(conn) ? FoldedCursor(log, cursor).id() : cursor;
+  return is_plain(conn) ? FoldedCursor(log, cursor).id() : labelled(log, cursor);
 }
 
 }  // namespace
@@ -181,9 +181,9 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
     subscriber.last = event.start.last;
   } else if (event.start.kind == StartAt::Kind::live) {
     subscriber.own_head = log.last_had(logs_.own());
-  } else if (is_folded(event.start.cursor)) {
+  } else if (!cursors_.surely_fits(log, event.start.cursor)) {
     subscriber.cursor = event.start.cursor;
-    subscriber.is_folded = true;
+    subscriber.is_unchecked = true;
   } else {
     begin_at(client, log, subscriber, event.start.cursor);
   }
@@ -198,19 +198,33 @@ void Subscriptions::begin_at(const Client& client, const ChannelLog& log, Subscr
   subscriber.cursor = std::move(cursor);
 }
 
-bool Subscriptions::unfold_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+bool Subscriptions::check_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (waits_for_history(client, log, subscriber)) return false;
-  std::optional<Cursor> cursor = unfolded(log, *subscriber.cursor);
-  if (!cursor && is_plain(client.conn)) {
+  std::optional<SendError> refusal = cursors_.check(log, *subscriber.cursor, catch_up_.complete(log, subscriber.round));
+  if (refusal && is_plain(client.conn)) {
     // The error ends the request. Until its connection has closed, the subscriber must not be served.
-    turn_.emit(unfolding_error(client.conn, subscriber.id, catch_up_.complete(log, subscriber.round)));
+    refusal->conn = client.conn;
+    refusal->id = subscriber.id;
+    turn_.emit(std::move(*refusal));
     subscriber.reading = true;
     return false;
   }
   // Other readers discard what they have when they are told another mode.
-  if (!cursor) subscriber.mode = Mode::full;
-  subscriber.is_folded = false;
-  begin_at(client, log, subscriber, std::move(cursor).value_or(Cursor()));
+  if (refusal) subscriber.mode = Mode::full;
+  subscriber.is_unchecked = false;
+  begin_at(client, log, subscriber, refusal ? Cursor() : *subscriber.cursor);
+  return true;
+}
+
+bool Subscriptions::send_away_if_past_end(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (subscriber.state == State::following || subscriber.cursor->label() == 0) return false;
+  // The origin may end later. That begins a session, and with it a round.
+  await_complete(client, log, subscriber);
+  const bool knows_all =
+      subscriber.told_complete ? catch_up_.up_to_date(log) : catch_up_.complete(log, subscriber.round);
+  if (!knows_all || !cursors_.is_past_end(log, *subscriber.cursor)) return false;
+  turn_.emit(SendGoAway{client.conn, "a cursor has strokes that the cluster has lost"});
+  subscriber.reading = true;
   return true;
 }
 
@@ -336,7 +350,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   if (!orphans_.may_serve(log)) return await_complete(client, log, subscriber);
   // Peers send erased strokes before their removals, and this node's copy may be old.
   if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
-  if (subscriber.is_folded && !unfold_cursor(client, log, subscriber)) return;
+  if (subscriber.is_unchecked && !check_cursor(client, log, subscriber)) return;
   if (is_plain(client.conn) && !prepare_plain(client, log, subscriber)) return;
   if (!subscriber.cursor && subscriber.mode == Mode::last) return find_newest(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
@@ -438,7 +452,10 @@ bool Subscriptions::has_history(ChannelLog& log, const Subscriber& subscriber) c
 bool Subscriptions::awaits_history(ChannelLog& log, const Subscriber& subscriber) const {
   if (turn_.ms() >= subscriber.since_ms + kAnswerMs) return false;
   if (catch_up_.complete(log, subscriber.round)) return !has_history(log, subscriber);
-  return catch_up_.can_complete(log) ? !catch_up_.waits_for_distant(log) : !catch_up_.asked(log, subscriber.round);
+  if (!catch_up_.can_complete(log)) return !catch_up_.asked(log, subscriber.round);
+  // Otherwise a reader with lost strokes would be sent away again and again.
+  const bool needs_distant = subscriber.is_unchecked && cursors_.is_past_end(log, *subscriber.cursor);
+  return needs_distant || !catch_up_.waits_for_distant(log);
 }
 
 void Subscriptions::send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes,
@@ -446,8 +463,8 @@ void Subscriptions::send(const Client& client, const ChannelLog& log, Subscriber
   if (subscriber.newest) subscriber.newest->on_sent(log, strokes);
   DeliverStrokes deliver{only(client.conn), std::move(strokes), bytes};
   if (is_stream(client.conn)) {
-    deliver.cursor = std::make_shared<const Cursor>(*subscriber.cursor);
-    deliver.id_bytes = id_bytes_of(*subscriber.cursor, bytes);
+    deliver.cursor = std::make_shared<const Cursor>(labelled(log, *subscriber.cursor));
+    deliver.id_bytes = id_bytes_of(*deliver.cursor, bytes);
   }
   move_past(*subscriber.cursor, deliver.strokes);
   client.connection.unsent_bytes += bytes + deliver.id_bytes;
@@ -593,7 +610,7 @@ void Subscriptions::serve_awaiting(ChannelLog& log) {
 /// One `live` with complete: true as soon as the history is complete; before that, one with false, if it takes too
 /// long or needs another zone.
 void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber) {
-  if (subscriber.told_complete) return;
+  if (send_away_if_past_end(client, log, subscriber) || subscriber.told_complete) return;
   const bool caught_up = catch_up_.complete(log, subscriber.round);
   const bool complete = caught_up && orphans_.may_complete(log, catch_up_.complete_heads(log));
   const bool waits = caught_up ? turn_.ms() < subscriber.since_ms + kAnswerMs : awaits_complete(log, subscriber);

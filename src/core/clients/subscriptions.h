@@ -26,6 +26,7 @@
 
 #include "base/fair_queue.h"
 #include "core/clients/connections.h"
+#include "core/clients/cursor_checks.h"
 #include "core/clients/fan_out.h"
 #include "core/clients/newest_replay.h"
 #include "core/clients/newest_starts.h"
@@ -44,12 +45,14 @@ namespace inkmesh::core {
 
 class Subscriptions : Basics {
  public:
-  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up, Orphans& orphans,
-                NewestStarts& newest, RemovalIndex& removals, PaintedSearch& painted)
+  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up,
+                CursorChecks& cursors, Orphans& orphans, NewestStarts& newest, RemovalIndex& removals,
+                PaintedSearch& painted)
       : Basics(basics),
         connections_(connections),
         fan_out_(fan_out),
         catch_up_(catch_up),
+        cursors_(cursors),
         orphans_(orphans),
         newest_(newest),
         removals_(removals),
@@ -127,9 +130,9 @@ class Subscriptions : Basics {
     /// With Mode::last, from the start to the first `live`. Null if the subscriber gets the whole drawing.
     std::unique_ptr<NewestReplay> newest;
     std::unique_ptr<PlainReplay> plain;
-    bool has_waited = false;  ///< a plain stream: for the channel's history
-    bool is_folded = false;   ///< `cursor` is still as the client has sent it
-    bool is_held = false;     ///< `newest` has had to wait for a commit
+    bool has_waited = false;    ///< a plain stream: for the channel's history
+    bool is_unchecked = false;  ///< `cursor` is still as the client has sent it, and may not fit
+    bool is_held = false;       ///< `newest` has had to wait for a commit
     bool reading = false;
     bool queued = false;           ///< on ready_
     bool awaiting = false;         ///< in awaiting_
@@ -198,7 +201,9 @@ class Subscriptions : Basics {
   void begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor,
                 std::optional<PaintingPlace> before = {});
   /// Returns false if the subscriber has no cursor yet.
-  bool unfold_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber);
+  bool check_cursor(const Client& client, ChannelLog& log, Subscriber& subscriber);
+  /// Returns true if the cursor has turned out not to fit after all. The client then reconnects, and check_cursor() tells it so.
+  bool send_away_if_past_end(const Client& client, ChannelLog& log, Subscriber& subscriber);
   /// If it returns true, the subscriber is served again later.
   bool waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber);
   void find_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
@@ -234,6 +239,7 @@ class Subscriptions : Basics {
   Connections& connections_;
   FanOut& fan_out_;
   CatchUp& catch_up_;
+  CursorChecks& cursors_;
   Orphans& orphans_;
   NewestStarts& newest_;
   RemovalIndex& removals_;

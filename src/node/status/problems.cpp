@@ -336,6 +336,8 @@ std::vector<Problem> notes(const ClusterConfig& config, const Snapshot& now) {
   if (now.core.disk_loss) out.insert(out.begin(), {ProblemCode::disk_loss, disk_loss_note(*now.core.disk_loss)});
   if (std::string text = trimmed_history_note(now); !text.empty())
     out.push_back({ProblemCode::history_trimmed, std::move(text)});
+  if (std::string text = cursors_ahead_note(now); !text.empty())
+    out.push_back({ProblemCode::cursors_ahead, std::move(text)});
   if (auto note = largest_drawings(config, now)) out.push_back(std::move(*note));
   if (!now.loopback.for_clients.empty())
     out.push_back(

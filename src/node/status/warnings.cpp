@@ -313,6 +313,16 @@ std::string trimmed_history_note(const Snapshot& now) {
          "may be shorter. Give the store more space to prevent that. This note ends 30 days after the last time.";
 }
 
+std::string cursors_ahead_note(const Snapshot& now) {
+  const CoreStatus& core = now.core;
+  if (core.cursors_ahead == 0 || now.time_us >= core.cursor_ahead_us + kDayUs) return {};
+  return core.self + " has told " + counted(core.cursors_ahead, "reader") + " to start over, last on " +
+         moment(static_cast<std::int64_t>(core.cursor_ahead_us / kSecondUs)) +
+         ", because their cursors had strokes that no node has. That is expected after a restore, or for "
+         "unacknowledged strokes of a lost disk, and clients can also forge it. Otherwise a disk was rolled back: "
+         "restore a newer backup if you have one. This note ends a day after the last time.";
+}
+
 std::string more_documents(const std::vector<Channel>& named) {
   if (named.size() < DocumentStats::kNamedMax) return {};
   return " There may be more: the node names only the latest " + std::to_string(named.size()) + ".";

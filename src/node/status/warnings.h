@@ -21,6 +21,8 @@ std::string disk_loss_note(const DiskLoss& loss);
 
 /// Part of notes(). Empty unless the store has dropped history early in the last 30 days.
 std::string trimmed_history_note(const Snapshot& now);
+/// The same for readers whose cursors have strokes that the cluster has lost.
+std::string cursors_ahead_note(const Snapshot& now);
 
 /// Why browsers refuse the certificate at this time, for Impaired: "certificate: it has expired". Nothing: they do not.
 std::optional<Problem> certificate_impairment(const server::ServerStats& server, TimeUs time_us);

@@ -8,6 +8,7 @@
 
 #include "base/json_scanner.h"
 #include "base/reserved_names.h"
+#include "model/feed.h"
 #include "server/http.h"
 #include "services/surveys/survey_json.h"
 #include "services/yjs/room_name.h"
@@ -66,6 +67,8 @@ surveys::Request names_wanted(const QueryParameters& query, bool of_documents) {
   if (!of_documents && !wanted.prefix.empty() &&
       (!valid_channel(wanted.prefix) || drawing_of(wanted.prefix) != wanted.prefix))
     throw BadRequest("prefix must be the beginning of a channel, of A-Z a-z 0-9 _ . : - and without a *");
+  if (const std::string begin = core::channel_prefix_of(wanted); wanted.after.compare(0, begin.size(), begin) > 0)
+    throw BadRequest("after lies behind all names with this prefix, so it is from another list: start without after");
   return {SizesWanted{SizesWanted::Kind::names, std::move(wanted)}};
 }
 

@@ -22,8 +22,7 @@ void write_names(JsonWriter& json, std::string_view channel) {
 void write_page(JsonWriter& json, const FeedPage& page) {
   write_entries(json.key("changes"), page.changes);
   json.key("cursor").begin_object();
-  for (const auto& [origin, number] : page.cursor.seqs())
-    json.member(origin, number);
+  page.cursor.write_entries([&json](const std::string& key, Seq number) { json.member(key, number); });
   json.end_object().member("more", page.more);
   if (page.is_reset) json.member("reset", true);
 }

@@ -4,7 +4,9 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 
+#include "inkmesh/stroke.h"
 #include "model/feed.h"
 
 namespace inkmesh::surveys {
@@ -15,6 +17,20 @@ FeedPosition position_of(const Cursor& cursor, const NodeId& node) {
     if (node_of(origin) == node) return {origin.substr(node.size() + 1), number};
   }
   return {};
+}
+
+CursorLabel feed_label(std::string_view prefix) {
+  // No channel has a space in its name.
+  return label_of(channel_hash("changes " + std::string(prefix)));
+}
+
+/// False if the request's cursor may have passed changes that its prefix asks for. The cursor of a shorter prefix has not.
+bool fits_prefix(const Request& request) {
+  const std::string_view prefix = std::get<ChangesWanted>(request.question).prefix;
+  bool fits = request.cursor.label() == 0 || request.cursor.empty();
+  for (std::size_t size = prefix.size() + 1; !fits && size-- > 0;)
+    fits = request.cursor.label() == feed_label(prefix.substr(0, size));
+  return fits;
 }
 
 /// A node's answer replaces its position, so restarts do not lengthen the cursor. A silent node keeps its position.
@@ -39,6 +55,17 @@ FeedPage join_changes(const Cursor& cursor, const std::vector<NodeId>& listed,
     }
     page.cursor.set(make_origin(node, position.process), position.number);
   }
+  return page;
+}
+
+FeedPage join_feed(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found) {
+  const bool fits = fits_prefix(request);
+  FeedPage page = join_changes(fits ? request.cursor : Cursor(), listed, found);
+  page.is_reset = page.is_reset || !fits;
+  if (request.starts_now) page = {{}, std::move(page.cursor)};
+  // The end of the feed is the same for all prefixes.
+  const std::string prefix = request.starts_now ? std::string() : std::get<ChangesWanted>(request.question).prefix;
+  if (!page.cursor.empty()) page.cursor.set_label(feed_label(prefix));
   return page;
 }
 
@@ -120,8 +147,8 @@ Question question_for(const Request& request, const NodeId& node, std::size_t no
   };
   Question question = request.question;
   if (auto* const changes = std::get_if<ChangesWanted>(&question)) {
-    changes->after =
-        request.starts_now ? FeedPosition{epoch_from_bits(0), kNumberMax} : position_of(request.cursor, node);
+    changes->after = fits_prefix(request) ? position_of(request.cursor, node) : FeedPosition();
+    if (request.starts_now) changes->after = {epoch_from_bits(0), kNumberMax};
     changes->limit = std::max<std::uint64_t>(changes->limit / nodes, 1);
   } else if (auto* const sizes = std::get_if<SizesWanted>(&question)) {
     if (sizes->kind == SizesWanted::Kind::names) share(sizes->names);
@@ -130,8 +157,7 @@ Question question_for(const Request& request, const NodeId& node, std::size_t no
 }
 
 Page join(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found) {
-  if (request.starts_now) return FeedPage{{}, join_changes({}, listed, found).cursor};
-  if (std::holds_alternative<ChangesWanted>(request.question)) return join_changes(request.cursor, listed, found);
+  if (std::holds_alternative<ChangesWanted>(request.question)) return join_feed(request, listed, found);
   if (const auto* const sizes = std::get_if<SizesWanted>(&request.question)) return join_sizes(*sizes, found);
   return join_connections(found);
 }

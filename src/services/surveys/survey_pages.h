@@ -26,7 +26,7 @@ struct FeedPage {
   std::vector<DrawingEntry> changes;
   Cursor cursor;
   bool more = false;
-  bool is_reset = false;  ///< a node has started again at the beginning of its feed
+  bool is_reset = false;  ///< a node has started again at the beginning of its feed, or all have for another prefix
 };
 
 struct ListPage {

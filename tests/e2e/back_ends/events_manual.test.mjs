@@ -73,7 +73,7 @@ it('curl follows, resumes at another node, polls, scrolls back, retries and sign
   // A busy machine can add comments, and a `live` that is not complete.
   const usual = (text) => text.replace(/^retry: \d+/m, 'retry').replace(/"client":"[^"]+","op":\d+/, 'author')
     .replace(/^(:|(event: live\n)?data: .*"complete":false\}\nid: .*\n)\n/gm, '').trim();
-  await until('curl has the stroke', () => [following, full].every(({ stdout }) => stdout.includes(`id: {"${origin}":1}\n\n`)));
+  await until('curl has the stroke', () => [following, full].every(({ stdout }) => stdout.includes(`id: {"${origin}":1,"d69325d8~identity":0}\n\n`)));
   assert.equal(usual(following.stdout), usual(real(blocks.text[0])));
   assert.equal(usual(full.stdout).split('\n\n').at(-1), usual(real(blocks.text[1])));
 

@@ -102,6 +102,13 @@ describe('with scripted nodes', { concurrency: 3 }, () => {
     assert.equal(requests.length, 8);
   });
 
+  it('raises an error if a node starts again at the first stroke in place of its cursor', async (test) => {
+    const { nodes } = await script(test, [ends(subscribed(), stroke(1)), stays(event('subscribed', { mode: 'full', cursor: {} }), stroke(1))]);
+    const events = await (await python(test, nodes))('a');
+    assert.deepEqual(dataOf(await events.take(1)), [1]);
+    await assert.rejects(events.take(), { code: 'bad_message', status: 400 });
+  });
+
   it('gives up after retry_s, once it has asked each node, if the answers are not streams of inkmesh', async (test) => {
     const wrong = [
       [/more than \d+ bytes/, stays(subscribed(), 'data: ', 'x'.repeat(3 << 20))],

@@ -1,6 +1,7 @@
 e2e_test(checker)
 e2e_test(protocol LABELS short)
 e2e_test(subscriptions)
+e2e_test(cursors)
 e2e_test(last)
 e2e_test(http LABELS short)
 e2e_test(events LABELS short)

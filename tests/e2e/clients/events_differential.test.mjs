@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
+import { withoutZeros } from '../support/checker.mjs';
 import { Random } from '../../faults/random.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { startCutter } from '../support/cutter.mjs';
@@ -37,7 +38,7 @@ before(async () => {
 after(() => cluster.stop());
 
 const keyOf = ({ origin, seq }) => `${origin} ${seq}`;
-const withoutZeros = (cursor) => Object.fromEntries(Object.entries(cursor).filter(([, seq]) => seq > 0));
+
 const asOneLine = (json) => json?.replace(/[\r\n]/g, ' ').replace(/[\u0085\u2028\u2029]/g, (raw) => `\\u${raw.charCodeAt(0).toString(16).padStart(4, '0')}`);
 /** Without the keys that the node adds to a permanent removal. */
 const asSent = (removes) => removes && Object.fromEntries(Object.entries(removes).filter(([name]) => !/~(finished|original)$/.test(name)));
@@ -260,7 +261,7 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
     for (let round = 0; round < ROUNDS; ++round) {
       // since, last and live mean the same to two readers only while all nodes have the same strokes.
       await until('all nodes have all strokes', async () => {
-        for (const node of cluster.nodes) assert.deepEqual((await node.history(drawing.channel)).cursor, drawing.cursor);
+        for (const node of cluster.nodes) assert.deepEqual(withoutZeros((await node.history(drawing.channel)).cursor), drawing.cursor);
         return true;
       });
       for (const [i, start] of drawing.starts(random).entries()) {

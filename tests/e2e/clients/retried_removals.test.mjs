@@ -57,7 +57,7 @@ async function retryAndRemove(test, prepare) {
       for (const query of ['', '?removed=1']) {
         const { strokes } = await until(`${node.id} has both copies`, async () => {
           const page = await node.page(channel, query);
-          return page.complete && page.cursor[origin] && Object.keys(page.cursor).length > 1 && page;
+          return page.complete && page.cursor[origin] && Object.values(page.cursor).filter(Boolean).length > 1 && page;
         });
         check(strokes, `the history${query} at ${node.id}`);
       }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { Wire } from '../support/wire.mjs';
-import { sameCursor } from '../support/checker.mjs';
+import { sameCursor, withoutZeros } from '../support/checker.mjs';
 import { until } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
 
@@ -73,10 +73,10 @@ suite('subscribe', () => {
       const wire = await open(node);
       const subscribed = await subscribe(wire, channel);
       assert.equal(subscribed.mode, 'full');
-      assert.deepEqual(subscribed.cursor, {});
+      assert.deepEqual(withoutZeros(subscribed.cursor), {});
       assert.deepEqual(seqs(await wire.strokes(channel, 30)), range(1, 30));
       const live = await complete(wire);
-      assert.deepEqual([live.channel, live.cursor, live.complete], [channel, { [origin]: 30 }, true]);
+      assert.deepEqual([live.channel, withoutZeros(live.cursor), live.complete], [channel, { [origin]: 30 }, true]);
       assert.deepEqual(await wire.drained(), []);
     }
   });
@@ -85,9 +85,9 @@ suite('subscribe', () => {
     const channel = freshChannel();
     const wire = await open(1);
     const subscribed = await subscribe(wire, channel);
-    assert.deepEqual([subscribed.mode, subscribed.cursor], ['full', {}]);
+    assert.deepEqual([subscribed.mode, withoutZeros(subscribed.cursor)], ['full', {}]);
     const live = await complete(wire);
-    assert.deepEqual([live.cursor, live.complete], [{}, true]);
+    assert.deepEqual([withoutZeros(live.cursor), live.complete], [{}, true]);
   });
 
   it('with a cursor returns exactly the later strokes with mode delta, at every node', async () => {
@@ -99,12 +99,12 @@ suite('subscribe', () => {
       const cursor = { [a]: 15, [b]: 10 };
       const subscribed = await subscribe(wire, channel, { cursor });
       assert.equal(subscribed.mode, 'delta');
-      assert.deepEqual(subscribed.cursor, cursor);
+      assert.deepEqual(withoutZeros(subscribed.cursor), cursor);
       const strokes = await wire.strokes(channel, 5);
       assert.ok(strokes.every((stroke) => stroke.origin === a));
       assert.deepEqual(seqs(strokes), range(16, 20));
       const live = await complete(wire);
-      assert.deepEqual([live.cursor, live.complete], [{ [a]: 20, [b]: 10 }, true]);
+      assert.deepEqual([withoutZeros(live.cursor), live.complete], [{ [a]: 20, [b]: 10 }, true]);
       assert.deepEqual(await wire.drained(), []);
     }
   });
@@ -159,11 +159,11 @@ suite('subscribe', () => {
       assert.ok(begin <= 12, `begins after ${begin}: misses some`);
       const strokes = await wire.strokes(channel, 20 - begin);
       assert.deepEqual(seqs(strokes), range(begin + 1, 20));
-      assert.deepEqual((await complete(wire)).cursor, { [origin]: 20 });
+      assert.deepEqual(withoutZeros((await complete(wire)).cursor), { [origin]: 20 });
     }
     const future = await open(0);
     const subscribed = await subscribe(future, channel, { since: acks[19].ts + 3_600_000_000 });
-    assert.deepEqual(subscribed.cursor, { [origin]: 20 });
+    assert.deepEqual(withoutZeros(subscribed.cursor), { [origin]: 20 });
     await complete(future);
     assert.deepEqual(await future.drained(), []);
   });

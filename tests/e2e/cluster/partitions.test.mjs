@@ -53,7 +53,7 @@ it('clients of an isolated node can publish; acks wait for copies; all strokes m
   const subscribed = await late.ask({ type: 'subscribe', id: 1, channel });
   assert.equal(subscribed.mode, 'full');
   const first = await late.next('live');
-  const homes = Object.keys(first.cursor).length;
+  const homes = Object.values(first.cursor).filter(Boolean).length;
   if (first.complete) console.log(`the isolated node is a home of ${channel} and reports it as complete; ${homes} origins`);
 
   for (const relay of links) relay.heal();

@@ -59,7 +59,7 @@ it('empty nodes resync all strokes and deletions', async () => {
 it('HTTP returns every page, also through nginx and HAProxy', async (test) => {
   const history = await node.history('drawing_old');
   ({ cursor } = history);
-  assert.deepEqual([history.strokes.length, Object.keys(cursor).length, history.complete], [STROKES, STROKES, true]);
+  assert.deepEqual([history.strokes.length, Object.values(cursor).filter(Boolean).length, history.complete], [STROKES, STROKES, true]);
   const { origin } = history.strokes[0];
   for (const start of [startNginx, startHaproxy]) {
     const { child, address } = await start(cluster);

@@ -5,7 +5,8 @@ import { PATIENCE_MS, until } from './process.mjs';
 const VIOLATIONS_MAX = 50;
 
 const key = (...parts) => parts.join(' ');
-const withoutZeros = (cursor) => Object.fromEntries(Object.entries(cursor).filter(([, seq]) => seq > 0));
+/** The position of a cursor, without its label. */
+export const withoutZeros = (cursor) => Object.fromEntries(Object.entries(cursor).filter(([, seq]) => seq > 0));
 
 /** True for equal cursors. An origin at 0 counts as absent. */
 export function sameCursor(a, b) {

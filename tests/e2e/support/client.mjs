@@ -2,6 +2,7 @@
 // retries with the same op, and fail-over between nodes.
 import { EventEmitter } from 'node:events';
 import WebSocket from 'ws';
+import { withoutZeros } from './checker.mjs';
 import { PATIENCE_MS, patience, sleep, until, whileOpen } from './process.mjs';
 
 const RECONNECT_MS = [20, 50, 100, 200, 400];
@@ -198,7 +199,8 @@ export class Client extends EventEmitter {
   }
 
   sendSubscribe(subscription) {
-    const begin = subscription.cursor ? { cursor: subscription.cursor } : subscription.begin;
+    // Without its label, the cursor also resumes after unacknowledged strokes were lost.
+    const begin = subscription.cursor ? { cursor: withoutZeros(subscription.cursor) } : subscription.begin;
     const id = this.nextId++;
     this.subscribing.set(id, subscription);
     this.send({ type: 'subscribe', id, channel: subscription.channel, ...begin });

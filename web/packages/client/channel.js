@@ -185,8 +185,14 @@ export class Channel {
   /** @param {Record<string, any>} answer @param {Cursor | undefined} asked @param {Subscription[]} askers */
   #subscribed({ mode, cursor }, asked, askers) {
     const request = this.#requests; // listeners may open and close subscriptions, and the client
-    const start = (this._cursor = { ...(mode === 'delta' ? asked : cursor) });
-    for (const reader of askers) reader._place(mode !== 'delta' && start);
+    const isDelta = mode === 'delta';
+    if (!isDelta && Object.values(asked ?? {}).some(Boolean)) {
+      // The cursor does not fit. A reader that began with `since`, `last` or `live` needs another request.
+      for (const reader of askers.length ? askers : this._readers) reader._startOver();
+      askers = this._readers.filter((reader) => !reader._isPlaced && JSON.stringify(this.#startOf(reader)) === '{}');
+    }
+    const start = (this._cursor = { ...(isDelta && asked), ...cursor });
+    for (const reader of askers) reader._place(start, isDelta);
     if (request !== this.#requests) return;
     const isBehind = (reader) =>
       !reader._isPlaced || Object.keys(start).some((origin) => start[origin] > (reader._cursor[origin] ?? 0));
@@ -235,11 +241,11 @@ export class Channel {
   }
 }
 
-/** The highest position that is at or before all of the cursors. Undefined if there are none. @param {Cursor[]} cursors */
+/** The highest position that is at or before all of the cursors, with their label. Undefined if there are none. @param {Cursor[]} cursors */
 function lowest(cursors) {
   const entries = Object.keys(cursors[0] ?? {}).map((origin) => [
     origin,
     Math.min(...cursors.map((one) => one[origin] ?? 0)),
   ]);
-  return cursors[0] && Object.fromEntries(entries.filter(([, seq]) => seq));
+  return cursors[0] && Object.fromEntries(entries.filter(([origin, seq]) => seq || cursors[0][origin] === 0));
 }

@@ -427,6 +427,8 @@ export class Editor extends Emitter {
 
   #reset() {
     this.#drawing.clear();
+    // They arrive again, unless the cluster has lost them.
+    for (const { op, ack } of this.waiting) if (ack) this.#endWaiting(op);
     this.#removeUnacknowledged();
     this.#same = 0;
     this.#report();

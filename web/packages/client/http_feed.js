@@ -173,6 +173,10 @@ export class Feed {
   #take(message, reading) {
     const { type, cursor, complete } = message;
     if (type === 'subscribed') {
+      const isRefused = message.mode === 'full' && this.#cursor && this.#recent === undefined;
+      // A subscription cannot start over by itself. The next connection asks with the same cursor, and passes the answer on.
+      if (isRefused && this.#id === undefined) return this.#link.fail();
+      if (isRefused || message.mode === 'delta') this.#cursor = undefined;
       const own = this.#cursor;
       reading.isBehind = own && Object.keys(cursor).some((origin) => cursor[origin] > (own[origin] ?? 0));
       this.#cursor ??= cursor;

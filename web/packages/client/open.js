@@ -107,7 +107,10 @@ function keepCopy(subscription, client, storage, isOwn, copy) {
   };
   if (copy?.strokes) take(copy.strokes); // a copy that is unread or encrypted must not be replaced by an empty one
   subscription.on('strokes', take);
-  subscription.on('reset', () => drawing.clear());
+  subscription.on('reset', () => {
+    drawing.clear();
+    take([]);
+  });
   subscription.on('deleted', () => save(true));
   subscription.on('refused', () => save(true));
   const renew = () => {

@@ -24,7 +24,7 @@ import { Emitter } from './emitter.js';
  *
  * Events:
  *   - `strokes`(stroke[]): strokes arrived, each once. Those without `data` are removals and gaps.
- *   - `reset`(): discard all strokes of the channel; the whole drawing follows.
+ *   - `reset`(): discard all strokes of the channel. It starts again, as it would without a cursor.
  *   - `live`({complete}): all stored strokes have arrived. `complete` is false if some may be missing; they follow.
  *   - `presence`(clients, {joined, left}): clients opened or closed the channel, or changed their name.
  *   - `signal`({client, user, data, key}): another client sent a signal.
@@ -81,7 +81,7 @@ export class Subscription extends Emitter {
     return this.#hasStarted ? this.#complete : this.#shown.complete;
   }
 
-  /** The strokes received so far: the highest seq of each origin. @returns {Record<string, number>} */
+  /** The strokes received so far: the highest seq of each origin, and the channel's label. @returns {Record<string, number>} */
   get cursor() {
     return { ...this.#shown._cursor };
   }
@@ -165,15 +165,22 @@ export class Subscription extends Emitter {
     shared._ask();
   }
 
-  /** @internal A node has answered its start. @param {Record<string, number> | false} start False: it continues after the cursor. */
-  _place(start) {
+  /** @internal Its cursor does not fit the channel. */
+  _startOver() {
+    this.#fromBeginning = true;
+    this._wait();
+  }
+
+  /** @internal A node has answered its start. @param {Record<string, number>} start @param {boolean} isDelta That is its own cursor. */
+  _place(start, isDelta) {
     this.#isAccepted = true;
-    if (!start || this.#hasEnded) return;
+    if (this.#hasEnded) return;
     const before = this.cursor;
     this._cursor = { ...start };
+    if (isDelta) return;
     this.#fromBeginning = false;
     const told = [...this.#shared._members].filter((member) => member.#shown === this);
-    if (Object.keys(before).length) for (const member of told) member._tell('reset');
+    if (Object.values(before).some(Boolean)) for (const member of told) member._tell('reset');
     this._wait();
   }
 

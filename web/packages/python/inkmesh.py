@@ -523,7 +523,7 @@ class Client:
         live    starts with new strokes
         stop    set it, from any thread, to end the generator. That takes up to 8 s, or `timeout_s` at a silent node
 
-        Raises Error if the channel is deleted, if the nodes refuse the call, or if none has served it for `retry_s`."""
+        Raises Error if the channel is deleted, if the nodes refuse the call or its cursor, or if none has served it for `retry_s`."""
         _check("stop", not stop or hasattr(stop, "is_set"), "a threading.Event")
         since_us = round(since.timestamp() * 1e6) if isinstance(since, datetime.datetime) else since
         start: dict[str, Any] = {"since": _whole("since", since_us, "a datetime or microseconds since 1970"),
@@ -719,6 +719,9 @@ class _Stream:
     def _take(self, message: dict[str, Any]) -> Iterator[Event]:
         kind = message.pop("type", None)
         if kind == "subscribed":
+            if "cursor" in self._start and message.get("mode") == "full":
+                raise Error("bad_message", "the cursor belongs to another channel, or has strokes that the cluster has lost. "
+                            "Discard what you have read, and start again without it", 400)
             self._start = {"cursor": message["cursor"]}
         elif kind in ("stroke", "strokes"):
             del message["channel"]
