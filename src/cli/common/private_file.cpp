@@ -1,6 +1,5 @@
 #include "cli/common/private_file.h"
 
-#include <fcntl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,8 +11,8 @@
 #include <stdexcept>
 
 #include "access/encoding.h"
-#include "base/descriptor.h"
 #include "base/flush_folder.h"
+#include "base/whole_file.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -23,25 +22,22 @@ namespace {
                            ". Correct that, and repeat the command");
 }
 
+void flush_name_of(const std::string& path) {
+  if (const int error = flush_folder(std::filesystem::absolute(path).parent_path()); error != 0)
+    refuse_to_write(path, error);
+}
+
 }  // namespace
 
 void write_private_file(const std::string& path, const std::string& text) {
-  const std::string draft = path + ".new";
-  const Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file) refuse_to_write(draft, errno);
-  for (std::size_t done = 0; done < text.size();) {
-    const ssize_t written = ::write(file.get(), text.data() + done, text.size() - done);
-    if (written < 0) refuse_to_write(draft, errno);
-    done += static_cast<std::size_t>(written);
-  }
-  if (::fsync(file.get()) != 0) refuse_to_write(draft, errno);
-  publish_file(draft, path);
+  if (const int error = write_whole_file(path, 0600, [&text](int fd) { return write_all(fd, text, 0); }); error != 0)
+    refuse_to_write(path + ".new", error);
+  flush_name_of(path);
 }
 
 void publish_file(const std::string& draft, const std::string& path) {
   if (::rename(draft.c_str(), path.c_str()) != 0) refuse_to_write(path, errno);
-  if (const int error = flush_folder(std::filesystem::absolute(path).parent_path()); error != 0)
-    refuse_to_write(path, error);
+  flush_name_of(path);
 }
 
 void make_private_folder(const std::string& path) {

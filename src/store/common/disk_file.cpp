@@ -101,32 +101,12 @@ std::string advice(int error, const std::string& path) {
   }
 }
 
-int flush(int fd) {
-  int code = 0;
-  do {
-    code = fdatasync(fd) == 0 ? 0 : errno;
-  } while (code == EINTR);
-  return code;
-}
-
 int allocate(int fd, int mode, std::uint64_t offset, std::uint64_t bytes) {
   int code = 0;
   do {
     code = fallocate(fd, mode, static_cast<off_t>(offset), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
   } while (code == EINTR);
   return code == ENOSYS ? EOPNOTSUPP : code;
-}
-
-int write_all(int fd, std::string_view bytes, std::uint64_t offset) {
-  while (!bytes.empty()) {
-    const ssize_t written = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return errno;
-    if (written == 0) return EIO;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-    offset += static_cast<std::size_t>(written);
-  }
-  return 0;
 }
 
 PageCache PageCache::of_kernel() {

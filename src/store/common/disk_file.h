@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/descriptor.h"
+#include "base/whole_file.h"
 
 namespace inkmesh::store {
 
@@ -80,14 +81,8 @@ class DiskFile {
   std::vector<unsigned char> cached_pages_;
 };
 
-/// fdatasync(), again after a signal. Returns 0 or an errno.
-int flush(int fd);
-
 /// fallocate(), again after a signal. Returns 0 or an errno, which is EOPNOTSUPP if the file system or the kernel cannot reserve blocks.
 int allocate(int fd, int mode, std::uint64_t offset, std::uint64_t bytes);
-
-/// pwrite() of all bytes. Returns 0 or an errno.
-int write_all(int fd, std::string_view bytes, std::uint64_t offset);
 
 /// Flushes the file and drops its cached pages: later reads of any kind get what the disk has. Throws StoreError if the disk
 /// does not take the bytes, or if the kernel keeps pages that differ from it.

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/whole_file.h"
 #include "store/common/disk_file.h"
 #include "store/common/store.h"
 
@@ -30,12 +31,12 @@ bool try_lock(const Descriptor& file, const std::string& path, int kind) {
 }
 
 /// Returns 0 or an errno.
-int copy_contents(const Descriptor& from, const Descriptor& to) {
+int copy_contents(const Descriptor& from, int to) {
   constexpr std::size_t bytes_at_once = std::size_t{1} << 30;
   for (;;) {
     // On btrfs and XFS, the two files share their blocks.
-    const ssize_t copied = copy_file_range(from.get(), nullptr, to.get(), nullptr, bytes_at_once, 0);
-    if (copied == 0) return flush(to.get());
+    const ssize_t copied = copy_file_range(from.get(), nullptr, to, nullptr, bytes_at_once, 0);
+    if (copied == 0) return 0;
     if (copied < 0 && errno != EINTR) return errno;
   }
 }
@@ -45,14 +46,11 @@ void replace_by_copy(const Descriptor& file, const struct stat& info, const std:
   std::error_code error;
   const std::filesystem::path target = std::filesystem::canonical(path, error);
   if (error) throw_file_error(path, "cannot be read", error.value());
-  const std::string unfinished = target.string() + ".new";
-  unlink(unfinished.c_str());
-  const Descriptor copy(open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & ACCESSPERMS));
-  int code = copy ? copy_contents(file, copy) : errno;
-  if (code == 0 && geteuid() == 0 && fchown(copy.get(), info.st_uid, info.st_gid) != 0) code = errno;
-  if (code == 0 && rename(unfinished.c_str(), target.c_str()) != 0) code = errno;
+  const int code = write_whole_file(target, info.st_mode & ACCESSPERMS, [&](int copy) {
+    if (geteuid() == 0 && fchown(copy, info.st_uid, info.st_gid) != 0) return errno;
+    return copy_contents(file, copy);
+  });
   if (code == 0) return flush_names(target.parent_path());
-  unlink(unfinished.c_str());
   throw_file_error(path, "has another hard link, which must not change with it, and cannot be copied", code);
 }
 

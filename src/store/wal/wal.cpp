@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/whole_file.h"
 #include "store/common/disk_file.h"
 #include "store/common/file_lock.h"
 #include "store/common/store.h"
@@ -129,15 +130,7 @@ int Wal::open_file(File& file) const {
 
 /// The file appears under its name with all its blocks on the disk, or not at all. So a later flush allocates nothing.
 int Wal::create_file(const std::string& path) const {
-  const std::string unfinished = path + ".new";
-  unlink(unfinished.c_str());  // a leftover may be a link to another folder's file
-  const Descriptor fd(open(unfinished.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
-  if (!fd) return errno;
-  int code = write_all(fd.get(), std::string(segment_bytes_, '\0'), 0);
-  if (code == 0) code = flush(fd.get());
-  if (code == 0 && rename(unfinished.c_str(), path.c_str()) != 0) code = errno;
-  if (code != 0) unlink(unfinished.c_str());
-  return code;
+  return write_whole_file(path, 0640, [this](int fd) { return write_all(fd, std::string(segment_bytes_, '\0'), 0); });
 }
 
 void Wal::recover(std::uint64_t applied) {
