@@ -1,13 +1,10 @@
 #include "cli/backup/nightly_settings.h"
 
 #include <algorithm>
-#include <array>
-#include <cmath>
-#include <cstdlib>
-#include <optional>
 #include <utility>
 
 #include "base/text.h"
+#include "cli/admin/duration.h"
 #include "cli/common/service.h"
 #include "config/config_values.h"
 
@@ -44,19 +41,6 @@ std::string take_value(std::string_view& text) {
   return value.substr(0, kept);
 }
 
-/// As timeout(1) reads it: seconds, or a number with s, m, h or d.
-std::optional<std::chrono::milliseconds> parse_time_limit(const std::string& text) {
-  constexpr std::array<double, 4> unit_ms = {1e3, 6e4, 3.6e6, 8.64e7};
-  constexpr double longest_ms = 1e12;
-  char* rest = nullptr;
-  const double number = std::strtod(text.c_str(), &rest);
-  const std::size_t unit = std::string_view("smhd").find(rest);
-  if (rest == text.c_str() || !(number >= 0) || unit == std::string_view::npos || std::string_view(rest).size() > 1)
-    return std::nullopt;
-  return std::chrono::milliseconds(
-      static_cast<std::int64_t>(std::min(std::ceil(number * unit_ms.at(unit)), longest_ms)));
-}
-
 }  // namespace
 
 Environment parse_environment_file(std::string_view text) {
@@ -89,9 +73,11 @@ NightlySettings::NightlySettings(Environment variables) : restic(std::move(varia
   keep_days = std::min(config::parse_whole(days).value_or(0), kKeepDaysMax);
   if (keep_days == 0) mistake = "KEEP_DAYS: expected a whole number from 1, found " + days;
   const std::string limit = setting("TIME_LIMIT", "6h");
-  const auto parsed_limit = parse_time_limit(limit);
-  time_limit = parsed_limit.value_or(time_limit);
-  if (!parsed_limit) mistake = "TIME_LIMIT: expected a duration such as 90m or 6h, found " + limit;
+  if (const auto seconds = parse_duration(limit)) {
+    time_limit = std::chrono::seconds(*seconds);
+  } else {
+    mistake = "TIME_LIMIT: expected " + kDurationExpected + ", found " + limit;
+  }
 
   restic["RESTIC_CACHE_DIR"] = setting("RESTIC_CACHE_DIR", folder + "/cache");
   if (setting("RESTIC_REPOSITORY", setting("RESTIC_REPOSITORY_FILE")).empty())

@@ -36,7 +36,7 @@ struct NightlySettings {
   std::string url;    ///< empty: those of the cluster file
   std::string token;  ///< empty: the cluster file's secret signs one
   std::uint64_t keep_days = 0;
-  std::chrono::milliseconds time_limit{0};  ///< of each step; 0: none
+  std::chrono::milliseconds time_limit{0};  ///< of each step
   /// For restic. It gets a default repository or password only if the operator has named none in any of restic's ways.
   Environment restic;
 };

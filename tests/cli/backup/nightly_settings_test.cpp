@@ -29,9 +29,9 @@ TEST(NightlySettings, EachOfResticsWaysKeepsTheDefaultsAway) {
 }
 
 TEST(NightlySettings, NumbersAreChecked) {
-  for (const auto& [text, ms] : {std::pair("90", 90'000), std::pair("1.5h", 5'400'000), std::pair("0", 0)})
+  for (const auto& [text, ms] : {std::pair("90s", 90'000), std::pair("90m", 5'400'000), std::pair("", 21'600'000)})
     EXPECT_EQ(NightlySettings(Environment{{"TIME_LIMIT", text}}).time_limit.count(), ms);
-  for (const char* const text : {"-1", "6 hours", "h", "6mh", "nan"})
+  for (const char* const text : {"-1", "6 hours", "h", "6mh", "nan", "90", "1.5h", "0"})
     EXPECT_THAT(NightlySettings(Environment{{"TIME_LIMIT", text}}).mistake, HasSubstr("TIME_LIMIT")) << text;
   for (const char* const text : {"0", "4w", "-1", "010"})
     EXPECT_THAT(NightlySettings(Environment{{"KEEP_DAYS", text}}).mistake, HasSubstr("KEEP_DAYS")) << text;
