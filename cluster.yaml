@@ -76,7 +76,7 @@ limits:
   # document_message: 32MiB
   # documents_per_connection: 5000
 
-# Access control, which a cluster on loopback addresses does not need. docs/operating/access.md
+# Access control, without which nodes serve only their own machine, and no proxy. docs/operating/access.md
 # auth:
 #   keys:
 #     - {id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}
@@ -87,7 +87,7 @@ limits:
 log_level: info
 log_format: text        # or json
 
-# The web origins that may use the cluster. By default, all are allowed.
+# The web origins that may use the cluster. By default all, but without auth only those of localhost.
 # origins: ["https://app.example.org"]
 
 # Load balancers whose X-Forwarded-For header is trusted to give the client's address.

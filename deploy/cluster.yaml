@@ -1,6 +1,6 @@
 # The cluster file. All servers use the same one. Check it after a change: inkmesh check /etc/inkmesh/cluster.yaml
 #
-# This example is one node that only programs on this machine reach. It works as it is:
+# This example is one node that serves only programs and pages on this machine, and no proxy. It works as it is:
 #
 #     systemctl start inkmesh@ws1
 #     inkmesh status http://127.0.0.1:8081

@@ -11,6 +11,7 @@ info:
     - **Numbers** are at most 2^53 - 1. Timestamps named `ts` are microseconds since 1970.
     - **Tokens.** A cluster with `auth` wants `Authorization: Bearer TOKEN`, unless `auth.anonymous` allows the call. Each operation names
       the right that it needs.
+    - **Without an `auth` key** in the cluster file, a node answers 403 to other machines, proxies, foreign host names and pages of other sites.
     - **Names are secrets** in a cluster without `auth`. There the operations tagged `lists` answer only at a node's `admin` address, or to
       the node's own machine without a proxy in between, and never to a page of another origin.
     - **The `admin` address** of a node needs no token. It serves `/healthz`, `/readyz`, `/status`, `/metrics` and `/verify`, and without
@@ -772,8 +773,10 @@ paths:
     post:
       operationId: signInByProxy
       tags: [access]
-      summary: Get the personal token of the user for whom a trusted proxy vouches
-      description: The proxy names the user in the header that `auth.sign_in.user_header` sets. Pages of other origins cannot read the answer.
+      summary: Get the personal token of the user for whom a sign-on proxy vouches
+      description: >-
+        The proxy names the user in the header that `auth.sign_in.user_header` sets, and sends the text of `proxy.secret` as `X-Inkmesh-Proxy-Secret`.
+        Pages of other origins cannot read the answer.
       security: []
       responses:
         "201":
@@ -783,7 +786,7 @@ paths:
               schema: {$ref: "#/components/schemas/SignedToken"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "403":
-          description: No trusted proxy has named a user, the request comes from a page of another site, or the user is revoked.
+          description: The proxy's secret or the user's name is missing, the request comes from a page of another site, or the user is revoked.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
@@ -1388,7 +1391,7 @@ components:
         | --- | --- |
         | 400 | the request is not valid HTTP, or has a parameter, condition or body that the operation cannot honour |
         | 401 | the token is not valid |
-        | 403 | the page's origin is not allowed |
+        | 403 | the page's origin is not allowed, or the cluster file has no `auth` key and the caller is not local |
         | 404 | an `admin` address does not serve this path |
         | 405 | the path does not take this method |
         | 411 | an HTTP/1.0 request has a chunked body |
@@ -1502,7 +1505,7 @@ components:
         problem:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
-          examples: [admin_address, listing_restricted, body_too_large, cursor_mismatch, until_missing, origin_refused, token_required, token_expired, token_revoked,
+          examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, until_missing, origin_refused, token_required, token_expired, token_revoked,
             token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"

@@ -130,7 +130,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: inkmesh}
 ---
-# The admin port needs no token. It shows the status and metrics, and without `auth` in the cluster file all content.
+# The admin port needs no token. It shows the status and metrics, and with `auth: none` in the cluster file all content.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

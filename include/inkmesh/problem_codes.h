@@ -82,11 +82,12 @@
   X(open_to_all, note, "Everybody who reaches a client port can read and write all drawings.", "Set up `auth`, unless you want this.") \
   X(links_unencrypted, note, "Links between nodes are not encrypted.", "Give the nodes keys, unless their network is private.") \
   X(admin_address, refusal, "The admin address does not serve this path.", "Use the node's client address.") \
+  X(local_only, refusal, "The cluster file has no `auth` key, so nodes serve only direct requests from their own machine.", "Set up `auth`, or write `auth: none`. For `inkmesh dev`, add `--tokens` or `--network`.") \
   X(listing_restricted, refusal, "The cluster has no `auth`, so only local callers get the names of drawings.", "Ask at the admin address, or on the node's machine without a proxy.") \
   X(body_too_large, refusal, "The request's body is over the limit of its route.", "Send smaller parts. For a Yjs document, you can also raise `limits.document_message`.") \
   X(until_missing, refusal, "The node cannot know when the revoked tokens expire.", "Add `until` to the revocation.") \
   X(cursor_mismatch, refusal, "The cursor or event id belongs to another channel, or has strokes that the cluster has lost.", "Discard what you have read, and start again without it.") \
-  X(origin_refused, refusal, "`origins` does not list the page's origin.", "Add the origin to the cluster file, and reload.") \
+  X(origin_refused, refusal, "`origins` does not list the page's origin. Without an `auth` key, that list defaults to localhost.", "Add the origin to the cluster file, and reload.") \
   X(token_required, refusal, "The client has sent no token, and `auth.anonymous` allows nothing.", "Send a token. If you did, check that no proxy removes it.") \
   X(token_expired, refusal, "The token has expired.", "Get a new token.") \
   X(token_revoked, refusal, "The token was revoked.", "Get a new token.") \

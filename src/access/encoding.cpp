@@ -44,6 +44,15 @@ void append_base64(std::string& out, std::string_view bytes) {
   out.pop_back();
 }
 
+std::string base64_url(std::string_view bytes) {
+  std::string text;
+  append_base64(text, bytes);
+  text.erase(text.find_last_not_of('=') + 1);
+  std::replace(text.begin(), text.end(), '+', '-');
+  std::replace(text.begin(), text.end(), '/', '_');
+  return text;
+}
+
 bool append_decoded(std::string& out, std::string_view base64) {
   const std::size_t at = out.size();
   out.resize(at + base64.size() / 4 * 3);

@@ -31,6 +31,9 @@ std::string short_digest(std::string_view bytes);
 /// Appends `bytes` as base64 with padding.
 void append_base64(std::string& out, std::string_view bytes);
 
+/// Base64url without padding (RFC 4648, section 5).
+std::string base64_url(std::string_view bytes);
+
 /// Appends the bytes that the base64 text stands for. False: it is not base64 with padding.
 bool append_decoded(std::string& out, std::string_view base64);
 

@@ -14,7 +14,6 @@
 #include <openssl/sha.h>
 
 #include "access/encoding.h"
-#include "base/base64_url.h"
 #include "base/text.h"
 
 namespace inkmesh::access {

@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "access/encoding.h"
-#include "base/base64_url.h"
 
 namespace inkmesh::access {
 namespace {

@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
+#include "access/board_name.h"
+#include "access/encoding.h"
 #include "access/link_maker.h"
 #include "access/revocations.h"
-#include "base/base64_url.h"
-#include "base/board_name.h"
 #include "base/json_writer.h"
 #include "base/reserved_names.h"
 

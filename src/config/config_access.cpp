@@ -5,10 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include "base/board_name.h"
+#include "access/board_name.h"
 #include "base/cluster_config.h"
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "config/config_values.h"
 
 namespace inkmesh::config {
 namespace {
@@ -138,6 +139,15 @@ void read_auth(const Entry& entry, ClusterConfig& config, Mistakes& mistakes) {
   config.auth = std::move(auth);
 }
 
+/// An address at which the node means to serve other machines, itself or through a proxy.
+std::optional<std::string> public_address_of(const NodeSettings& node) {
+  if (!is_loopback(node.client.listen)) return format_address(node.client.listen);
+  if (node.admin && !is_loopback(*node.admin)) return "the admin address " + format_address(*node.admin);
+  const std::optional<UrlParts> url = split_url(node.client_url);
+  if (!is_loopback(url ? url->address : node.client.advertise)) return client_address(node);
+  return std::nullopt;
+}
+
 }  // namespace
 
 void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes) {
@@ -171,11 +181,6 @@ bool matches_a_list(std::string_view pattern) {
 
 void check_sign_in(const ClusterConfig& config, Mistakes& mistakes) {
   if (!config.auth || !config.auth->sign_in) return;
-  if (!config.auth->sign_in->user_header.empty() && config.trusted_proxies.empty()) {
-    mistakes.push_back({0, "trusted_proxies",
-                        "missing: auth.sign_in.user_header counts only in requests from these addresses, so nobody "
-                        "could sign in. Expected the address of the proxy that sets the header"});
-  }
   for (const KeepRule& rule : config.keep) {
     const bool removes = rule.days != 0 || rule.strokes != 0 || rule.idle_days != 0;
     if (removes && matches_a_list(rule.channels)) {
@@ -206,10 +211,10 @@ Mistakes unprotected(const ClusterConfig& config) {
            "missing: everybody who reaches its gossip and mesh ports could read and write all drawings. " + keygen +
                ". In a closed network, insecure: true allows links without keys"});
     }
-    if (!config.auth && !config.open_to_all && !is_loopback(node.client.listen)) {
+    if (const auto address = config.auth || config.open_to_all ? std::nullopt : public_address_of(node)) {
       mistakes.push_back(
           {0, "auth",
-           "missing: everybody who reaches " + format_address(node.client.listen) + " of " + node.id +
+           "missing: everybody who reaches " + *address + " of " + node.id +
                " could read and write all drawings. See docs/operating/access.md, or write auth: none if that is "
                "meant"});
       break;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/board_name.h"
+#include "access/board_name.h"
 #include "base/ip_network.h"
 #include "base/text.h"
 #include "inkmesh/access.h"

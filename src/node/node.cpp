@@ -19,6 +19,7 @@
 #include <asio/io_context.hpp>
 
 #include "access/node_key.h"
+#include "access/proxy_secret.h"
 #include "access/revocations.h"
 #include "access/tls.h"
 #include "access/token.h"
@@ -122,10 +123,12 @@ std::shared_ptr<const access::NodeKey> own_key(const ClusterConfig& config, cons
 }
 
 /// Reads all keys and certificates. Throws std::runtime_error with the file and the reason.
-server::ServerPolicy server_policy(const ClusterConfig& config,
+server::ServerPolicy server_policy(const ClusterConfig& config, const RunOptions& options,
                                    const std::shared_ptr<access::Revocations>& revocations) {
   server::ServerPolicy policy;
   policy.limits = checked_limits(config);
+  if (!config.auth && !config.open_to_all)
+    policy.callers = options.dev_controls.empty() ? server::Callers::local : server::Callers::local_and_files;
   policy.origins = config.origins;
   for (const NodeSettings& node : config.nodes)
     policy.own_addresses.push_back(client_address(node));
@@ -136,6 +139,8 @@ server::ServerPolicy server_policy(const ClusterConfig& config,
     for (const std::string& warning : policy.tokens->warnings())
       log(Severity::warning, "a key file is only partly in use", {{"reason", warning}});
   }
+  if (const std::string file = access::proxy_secret_file(config); !file.empty())
+    policy.proxy_secret = access::ProxySecret::load(file);
   return policy;
 }
 
@@ -265,7 +270,7 @@ void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
   require_one_direction(node.loop.nodes_in_force(), next, node.self);
   NewSettings settings;
   settings.config = in_use(node.used, next, node.self);
-  settings.server = server_policy(next, node.revocations);
+  settings.server = server_policy(next, node.options, node.revocations);
   const access::Validity certificate = access::validity_of(settings.server.tls.get());
   require_no_worse(node.certificate, certificate, next);
   settings.memory_max_bytes = memory_max_bytes(next);
@@ -346,7 +351,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
                       const ProcessSignals& signals) {
   // Errors in files are reported before the store is opened, which can take minutes.
   const auto revocations = std::make_shared<access::Revocations>();
-  server::ServerPolicy policy = server_policy(file, revocations);
+  server::ServerPolicy policy = server_policy(file, options, revocations);
   const access::Validity certificate = access::validity_of(policy.tls.get());
   const NodeSettings* const listed = find_node(file.nodes, self);
   auto key = listed != nullptr ? own_key(file, *listed) : nullptr;

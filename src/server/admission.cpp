@@ -100,7 +100,7 @@ std::optional<HttpResponse> Admission::admit_websocket(const ClientProtocol* pro
   if (auto refusal = refusal_of_version(request_)) return refusal;
   if (shard_.is_draining()) return http_error(503, kNodeStops);
   if (protocol == nullptr) return http_error(404, "WebSocket connections are made to " + shard_.paths());
-  if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
+  if (auto refusal = refusal_of_source()) return refusal;
   if (auto refusal = refusal_of_fields(request_, protocol->endpoint().subprotocol)) return refusal;
   if (auto refusal = refusal_of_query(reader_.route(), request_.get_uri())) return refusal;
   if (const auto reason = std::atomic_load(&shard_.shared().refusal)) return http_error(503, *reason);
@@ -151,6 +151,13 @@ bool Admission::allows_page() const {
                               connection_.trusts_forwarded_headers() ? forwarded_host : std::string_view());
 }
 
+/// Every request and handshake passes this check.
+std::optional<HttpResponse> Admission::refusal_of_source() const {
+  if (shard_.is_local_only()) return refusal_without_auth(source(), allows_page());
+  if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
+  return std::nullopt;
+}
+
 /// True if the request is for a listing on a cluster without `auth`.
 bool Admission::is_open_listing() const {
   return shard_.tokens() == nullptr && reader_.route().right.kind == RouteRight::Kind::listing;
@@ -161,7 +168,7 @@ std::optional<HttpResponse> Admission::refusal_at_door() {
   const Route& route = reader_.route();
   if (shard_.is_draining()) return over_limit(503, kNodeStops);
   if (!connection_.take_place() && !route.has(kProbe)) return over_limit(503, kManyConnections);
-  if (!allows_page()) return http_refusal(403, ProblemCode::origin_refused, kForeignPage);
+  if (auto refusal = refusal_of_source()) return refusal;
   if (!is_method(request_.get_method())) return http_error(501, "the node does not know this method");
   if (connection_.is_admin() && !route.has(kAtAdminAddress) && !is_open_listing()) {
     return http_refusal(404, ProblemCode::admin_address,
@@ -170,7 +177,7 @@ std::optional<HttpResponse> Admission::refusal_at_door() {
   // The address is open to everybody who reaches it, but not to any page in an operator's browser.
   if (connection_.is_admin() && !request_.get_header("Origin").empty())
     return http_error(403, "pages may not use this address");
-  if (const char* refusal = is_open_listing() ? refusal_of_listing(listing_caller()) : nullptr)
+  if (const char* refusal = is_open_listing() ? refusal_of_listing(source()) : nullptr)
     return http_refusal(403, ProblemCode::listing_restricted, refusal);
   return std::nullopt;
 }
@@ -226,24 +233,20 @@ std::optional<HttpResponse> Admission::check_token(const Route& route, HttpReque
 
 /// Notes for whom a proxy vouches. Returns the refusal of that.
 std::optional<HttpResponse> Admission::check_proxy(const Route& route, HttpRequest& asked) {
-  if (asked.tokens == nullptr || !asked.tokens->sign_in() || !route.takes(asked.method)) return std::nullopt;
-  const std::string& user_header = asked.tokens->sign_in()->user_header;
-  if (user_header.empty()) return std::nullopt;
-  const std::optional<IpAddress> peer = address_of_end(connection_.socket_fd(), getpeername);
+  if (asked.tokens == nullptr || !shard_.proxy_secret() || !route.takes(asked.method)) return std::nullopt;
   const std::string& origin = request_.get_header("Origin");
   const bool is_own_page =
       origin.empty() || shard_.pages().is_own(origin, host_of(request_.get_uri(), request_.get_header("Host")),
                                               request_.get_header("X-Forwarded-Host"));
-  auto user = vouched_user({peer && shard_.proxies().contains(*peer), connection_.has_proxy_header(), is_own_page,
-                            reader_.head(), route.pattern},
-                           user_header);
+  auto user = vouched_user({is_own_page, reader_.head(), route.pattern}, asked.tokens->sign_in()->user_header,
+                           *shard_.proxy_secret());
   if (auto* refusal = std::get_if<HttpResponse>(&user)) return std::move(*refusal);
   asked.vouched_user = std::get<std::string>(std::move(user));
   return std::nullopt;
 }
 
 /// The addresses are read from the socket, because Connection::address() may be a proxy's client.
-ListingCaller Admission::listing_caller() const {
+RequestSource Admission::source() const {
   return {connection_.is_admin(),
           address_of_end(connection_.socket_fd(), getpeername),
           address_of_end(connection_.socket_fd(), getsockname),

@@ -5,7 +5,7 @@
 
 #include "server/http_messages.h"
 #include "server/http_reader.h"
-#include "server/listing_gate.h"
+#include "server/local_gate.h"
 
 namespace inkmesh::server {
 
@@ -34,7 +34,8 @@ class Admission {
  private:
   bool allows_page() const;
   bool is_open_listing() const;
-  ListingCaller listing_caller() const;
+  RequestSource source() const;
+  std::optional<HttpResponse> refusal_of_source() const;
   HttpResponse over_limit(int status, const char* reason);
   std::optional<HttpResponse> refusal_at_door();
   std::optional<HttpResponse> answer_by_route(const Route& route, HttpRequest& asked);

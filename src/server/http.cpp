@@ -13,6 +13,7 @@
 #include "base/json_writer.h"
 #include "base/query.h"
 #include "base/text.h"
+#include "config/config_values.h"
 #include "server/http_semantics.h"
 #include "server/http_syntax.h"
 #include "server/limits.h"
@@ -45,33 +46,20 @@ bool is_port(std::string_view text) {
   return error == std::errc{} && stop == end;
 }
 
-/// `https://draw.example.org:8443/path`, or parts of it. What is missing is empty.
-struct Place {
-  std::string_view scheme;
-  std::string_view host;
-  std::string_view port;
-};
-
-Place place_of(std::string_view text) {
-  Place place;
-  if (const std::size_t end = text.find("://"); end != std::string_view::npos) {
-    place.scheme = text.substr(0, end);
-    text.remove_prefix(end + 3);
-  }
-  text = text.substr(0, text.find('/'));
-  const std::size_t colon = text.rfind(':');
-  const bool has_port = colon != std::string_view::npos && text.find(']', colon) == std::string_view::npos;
-  place.host = text.substr(0, has_port ? colon : text.size());
-  if (has_port) place.port = text.substr(colon + 1);
-  return place;
+/// True if a page at `origin` comes from `place`: a URL, or a host with or without its port.
+bool comes_from(const config::UrlParts& origin, std::string_view place) {
+  const char* const scheme = place.find("://") != std::string_view::npos ? "" : origin.tls ? "https://" : "http://";
+  const std::optional<config::UrlParts> url = config::split_url(scheme + std::string(place));
+  return url && url->tls == origin.tls && url->address.host == origin.address.host &&
+         url->address.port == origin.address.port;
 }
 
-/// True if a page at `origin` comes from there.
-bool comes_from(const Place& origin, const Place& place) {
-  const std::string_view own_port = equal_in_any_case(origin.scheme, "https") ? "443" : "80";
-  const auto port = [own_port](const Place& one) { return one.port.empty() ? own_port : one.port; };
-  return !origin.scheme.empty() && !origin.host.empty() && equal_in_any_case(origin.host, place.host) &&
-         port(origin) == port(place) && (place.scheme.empty() || equal_in_any_case(origin.scheme, place.scheme));
+/// Development servers often print their address as 0.0.0.0, which leads to this machine too.
+bool is_local_page(std::string_view origin) {
+  const std::optional<config::UrlParts> page = config::split_url(origin);
+  if (!page) return false;
+  const std::optional<IpAddress> address = parse_bare(page->address.host);
+  return address ? is_loopback_ip(*address) || config::is_wildcard(page->address) : is_localhost(page->address.host);
 }
 
 /// A page asks for itself as one file when its others could not be loaded: `/?board=plan&whole=1`.
@@ -284,7 +272,11 @@ const char* reason_of(int status) {
 }
 
 bool Pages::allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {
-  if (origin.empty() || origins_.empty()) return true;
+  if (origin.empty()) return true;
+  if (origins_.empty()) {
+    const bool is_file = origin == "null" || origin == "file://";
+    return callers_ == Callers::any || (is_file && callers_ == Callers::local_and_files) || is_local_page(origin);
+  }
   return std::find(origins_.begin(), origins_.end(), origin) != origins_.end() || is_own(origin, host, forwarded_host);
 }
 
@@ -293,13 +285,12 @@ bool Pages::may_send_credentials(std::string_view origin) const {
 }
 
 bool Pages::is_own(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {
-  const Place page = place_of(origin);
-  if (comes_from(page, place_of(host))) return true;
-  for (const std::string_view one : list_elements(forwarded_host)) {
-    if (comes_from(page, place_of(one))) return true;
-  }
-  return std::any_of(own_addresses_.begin(), own_addresses_.end(),
-                     [&page](const std::string& address) { return comes_from(page, place_of(address)); });
+  const std::optional<config::UrlParts> page = config::split_url(origin);
+  if (!page) return false;
+  const auto is_there = [&page](std::string_view place) { return comes_from(*page, place); };
+  const auto forwarded = list_elements(forwarded_host);
+  return is_there(host) || std::any_of(forwarded.begin(), forwarded.end(), is_there) ||
+         std::any_of(own_addresses_.begin(), own_addresses_.end(), is_there);
 }
 
 std::optional<std::string> bearer_token(const std::string& authorization) {
@@ -320,6 +311,15 @@ std::optional<IpAddress> parse_ip(std::string_view text) {
   const auto colon = text.find(':');
   if (colon == std::string_view::npos || !is_port(text.substr(colon))) return std::nullopt;
   return parse_bare(text.substr(0, colon));
+}
+
+bool is_loopback_ip(const IpAddress& address) {
+  static const std::array networks = {*parse_network("127.0.0.0/8"), *parse_network("::1")};
+  return networks[0].contains(address) || networks[1].contains(address);
+}
+
+bool is_localhost(std::string_view name) {
+  return equal_in_any_case(name.substr(name.rfind('.') + 1), "localhost");
 }
 
 TrustedProxies::TrustedProxies(const std::vector<std::string>& places) {

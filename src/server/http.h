@@ -71,6 +71,10 @@ using IpAddress = std::array<std::uint8_t, 16>;
 /// Parses `192.0.2.1` or `2001:db8::1`, either with a port (`192.0.2.1:80`, `[2001:db8::1]:80`).
 std::optional<IpAddress> parse_ip(std::string_view text);
 
+bool is_loopback_ip(const IpAddress& address);
+/// True for `localhost` and the names below it, which browsers resolve to this machine without asking DNS (RFC 6761).
+bool is_localhost(std::string_view name);
+
 /// The proxies whose X-Forwarded-For and X-Forwarded-Host headers are trusted.
 class TrustedProxies {
  public:
@@ -92,12 +96,12 @@ class TrustedProxies {
 class Pages {
  public:
   /// See ServerPolicy.
-  Pages(std::vector<std::string> origins, std::vector<std::string> own_addresses)
-      : origins_(std::move(origins)), own_addresses_(std::move(own_addresses)) {}
+  Pages(std::vector<std::string> origins, std::vector<std::string> own_addresses, Callers callers = Callers::any)
+      : origins_(std::move(origins)), own_addresses_(std::move(own_addresses)), callers_(callers) {}
 
   /// True for requests without an origin, which are no browser's, for pages of the server itself, and for those on the
-  /// list; with an empty list for all. `host`: see host_of(). `forwarded_host`: the X-Forwarded-Host header of a trusted
-  /// proxy. Proxies often put another name into Host.
+  /// list; with an empty list for all pages of `callers`. `host`: see host_of(). `forwarded_host`: the X-Forwarded-Host header of a
+  /// trusted proxy. Proxies often put another name into Host.
   bool allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const;
   /// True for the origins on the list, except `null`, which any site can have in a sandboxed frame.
   bool may_send_credentials(std::string_view origin) const;
@@ -107,6 +111,7 @@ class Pages {
  private:
   std::vector<std::string> origins_;
   std::vector<std::string> own_addresses_;
+  Callers callers_;
 };
 
 /// The token of an Authorization header; nothing if there is none.

@@ -45,7 +45,7 @@ struct HttpRequest {
   std::string content_type = {};
   std::uint64_t share = 0;  ///< see ConnOpened
   std::string if_none_match = {};
-  /// It may ask for the names of all drawings: it has `admin` on `*`, or has passed listing_gate.h on a cluster without `auth`.
+  /// It may ask for the names of all drawings: it has `admin` on `*`, or has passed local_gate.h on a cluster without `auth`.
   bool may_list = false;
   /// Null without `auth`, and at the admin address.
   std::shared_ptr<const access::TokenChecker> tokens = {};

@@ -51,7 +51,7 @@ struct RouteRight {
 
 /// Needs no right. The route's TokenFrom may still ask for a valid token.
 constexpr RouteRight kAnyone{RouteRight::Kind::anyone, Right::none};
-/// The answer has the names of other people's drawings. That needs `admin` on all channels. Without `auth`, listing_gate.h decides, and the
+/// The answer has the names of other people's drawings. That needs `admin` on all channels. Without `auth`, local_gate.h decides, and the
 /// admin address serves the route too.
 constexpr RouteRight kListing{RouteRight::Kind::listing, Right::admin, "read"};
 /// On the channel that the pattern's first parameter names.
@@ -72,7 +72,7 @@ enum class TokenFrom {
   header_or_query,  ///< also the parameter `token`, because an EventSource can set no header
   header_if_valid,  ///< without a valid one, the caller is anonymous
   nowhere,          ///< the caller is anonymous. The header Authorization may be a proxy's
-  proxy,            ///< the same, and a trusted proxy must vouch for a user: see sign_in_gate.h
+  proxy,            ///< the same, and the sign-on proxy must vouch for a user: see sign_in_gate.h
   protocol,         ///< the WebSocket's protocol checks tokens, and the right of each message
 };
 

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "access/proxy_secret.h"
 #include "access/token.h"
 #include "base/close_codes.h"
 #include "base/mutex.h"
@@ -30,16 +31,25 @@ using SSL_CTX = struct ssl_ctx_st;
 
 namespace inkmesh::server {
 
+/// Whom the server serves at all. See local_gate.h.
+enum class Callers {
+  any,              ///< the cluster file has an `auth` key
+  local,            ///< programs and pages on this machine
+  local_and_files,  ///< also pages that are opened from a file, for `inkmesh dev`
+};
+
 /// The settings that an operator may change while the server runs.
 struct ServerPolicy {
   LimitSettings limits;
-  std::vector<std::string> origins;  ///< of pages that may use the server; empty: all
+  Callers callers = Callers::any;
+  std::vector<std::string> origins;  ///< of pages that may use the server; empty: all of `callers`
   /// Where clients reach the nodes, as `10.0.0.7:8081` or `https://draw.example.org/path`. Pages from there may use the
   /// server, too.
   std::vector<std::string> own_addresses;
   std::vector<std::string> trusted_proxies;            ///< addresses and networks, see TrustedProxies
   std::shared_ptr<SSL_CTX> tls;                        ///< null: connections are not encrypted
   std::shared_ptr<const access::TokenChecker> tokens;  ///< null: every client may do everything
+  std::optional<access::ProxySecret> proxy_secret;     ///< nothing: no proxy can sign people in
 };
 
 class ClientProtocol;

@@ -85,7 +85,11 @@ void Shard::apply(const ServerPolicy& policy) {
   proxies_ = std::move(proxies);
   limits_ = policy.limits;
   handshakes_max_ = std::max<std::size_t>(1, limits_.handshakes / std::max(1U, shared_.settings.shards));
-  pages_ = Pages(policy.origins, policy.own_addresses);
+  pages_ = Pages(policy.origins, policy.own_addresses, policy.callers);
+  const bool was_local_only = std::exchange(is_local_only_, policy.callers != Callers::any);
+  // Open connections may be those of strangers. Local clients reconnect.
+  if (is_local_only_ && !was_local_only) close_all();
+  proxy_secret_ = policy.proxy_secret;
   tls_ = policy.tls;
   tokens_ = policy.tokens;
   for (const auto& protocol : protocols_)

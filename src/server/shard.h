@@ -158,6 +158,12 @@ class Shard {
   const Pages& pages() const {
     return pages_;
   }
+  bool is_local_only() const {
+    return is_local_only_;
+  }
+  const std::optional<access::ProxySecret>& proxy_secret() const {
+    return proxy_secret_;
+  }
   const TrustedProxies& proxies() const {
     return proxies_;
   }
@@ -269,6 +275,8 @@ class Shard {
   LimitSettings limits_;
   std::size_t handshakes_max_ = 0;
   Pages pages_;
+  bool is_local_only_ = false;
+  std::optional<access::ProxySecret> proxy_secret_;
   TrustedProxies proxies_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<const access::TokenChecker> tokens_;

@@ -61,11 +61,14 @@ std::optional<HttpResponse> front_door(std::string_view method, std::string_view
   return redirect_to(wants_to_stay(target) ? "boards?door=1&stay=1" : "boards?door=1");
 }
 
-std::variant<HttpResponse, std::string> vouched_user(const SignInCaller& caller, const std::string& user_header) {
-  if (!caller.is_trusted_proxy)
-    return http_error(403, "only a proxy that is listed in trusted_proxies may sign people in");
-  if (caller.has_proxy_header)
-    return http_error(403, "a proxy that passes connections on unread cannot vouch for a header");
+std::variant<HttpResponse, std::string> vouched_user(const SignInCaller& caller, const std::string& user_header,
+                                                     const access::ProxySecret& secret) {
+  const std::vector<std::string_view> proofs = header_values(caller.head, access::kProxySecretHeader);
+  if (proofs.size() != 1 || !secret.matches(proofs.front())) {
+    return http_error(403, std::string("the proxy that sets ") + user_header + " must also send the text of " +
+                               access::kProxySecretName + " as " + access::kProxySecretHeader +
+                               ": see 'Single sign-on' in docs/operating/whiteboard.md");
+  }
   // A proxy may not recognize another spelling as the path that it guards, and then passes the client's own header on.
   const std::string path(caller.path);
   if (!starts_with(caller.head, "POST " + path + " HTTP/"))

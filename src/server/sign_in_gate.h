@@ -1,5 +1,5 @@
 // What the server itself does for `auth.sign_in`: it leads from the bare address to the start page, and decides whether a request's user
-// header comes from a trusted proxy. services/tokens/sign_in_routes.h has the routes.
+// header comes from the sign-on proxy. services/tokens/sign_in_routes.h has the routes.
 #pragma once
 
 #include <optional>
@@ -7,6 +7,7 @@
 #include <string_view>
 #include <variant>
 
+#include "access/proxy_secret.h"
 #include "server/server.h"
 
 namespace inkmesh::server {
@@ -16,14 +17,13 @@ std::optional<HttpResponse> front_door(std::string_view method, std::string_view
 
 /// A request for the route with TokenFrom::proxy.
 struct SignInCaller {
-  bool is_trusted_proxy = false;  ///< the other end of the TCP connection is among `trusted_proxies`
-  bool has_proxy_header = false;  ///< of the PROXY protocol
   bool is_from_own_page = false;  ///< its Origin is an address of the cluster, or it has none
   std::string_view head = {};     ///< the request line and the headers, as they arrived
   std::string_view path = {};     ///< of the route, which the proxy guards
 };
 
 /// The user for whom the proxy vouches, or the answer that says why nobody does.
-std::variant<HttpResponse, std::string> vouched_user(const SignInCaller& caller, const std::string& user_header);
+std::variant<HttpResponse, std::string> vouched_user(const SignInCaller& caller, const std::string& user_header,
+                                                     const access::ProxySecret& secret);
 
 }  // namespace inkmesh::server

@@ -5,6 +5,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { temporaryFolder } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
+import { writeProxySecret } from '../e2e/support/sign_in.mjs';
 import { makeCertificate } from '../e2e/support/tokens.mjs';
 
 export const WEBHOOK_SECRET = `whsec_${randomBytes(32).toString('base64')}`;
@@ -20,6 +21,7 @@ export async function check(program, file) {
     }
     await writeFile(path.join(folder, 'cluster.yaml'), text);
     await writeFile(path.join(folder, 'token.secret'), randomBytes(32).toString('hex'), { mode: 0o600 });
+    await writeProxySecret(folder);
     await writeFile(path.join(folder, 'hook.secret'), WEBHOOK_SECRET, { mode: 0o600 });
     const { key } = await makeCertificate(folder);
     const { code } = await run('openssl', ['ec', '-in', key, '-pubout', '-out', path.join(folder, 'token.pem')]);

@@ -8,6 +8,7 @@ import http from 'node:http';
 import { it } from 'node:test';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { PATIENCE_MS, freePorts } from '../e2e/support/process.mjs';
+import { PROXY_PROOF, writeProxySecret } from '../e2e/support/sign_in.mjs';
 import { requireTokens } from '../e2e/support/tokens.mjs';
 
 const FILE = new URL('route_answers.txt', import.meta.url);
@@ -41,7 +42,7 @@ const CALLERS = {
   nobody: () => ({}),
   page: () => ({ headers: { origin: 'https://other.example' } }),
   proxied: () => ({ headers: { 'x-forwarded-for': '192.0.2.1' } }),
-  vouched: () => ({ headers: { 'x-user': 'ann' } }),
+  vouched: () => ({ headers: { ...PROXY_PROOF, 'x-user': 'ann' } }),
   invalid: () => bearer('invalid'),
   reader: (issuer) => bearer(issuer.token({ 'drawing*': 'read', 'yjs:drawing*': 'read' })),
   writer: (issuer) => bearer(issuer.token({ 'drawing*': 'write' }, { rooms: { 'drawing*': 'write' } })),
@@ -95,6 +96,8 @@ async function askCluster(name, rows) {
   const cluster = await Cluster.start({
     nodes: 1,
     prepare: async (made) => {
+      made.settings.auth = 'none';
+      await writeProxySecret(made.folder);
       if (auth) await requireTokens(made);
       if (auth) Object.assign(made.settings.auth, auth);
       made.settings.trusted_proxies = '[127.0.0.1]';

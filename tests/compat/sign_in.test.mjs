@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { readList } from '../../web/pages/start/list_file.js';
 import { inkmesh, projectRoot } from '../e2e/support/cluster.mjs';
 import { ask, refuses, takes } from '../e2e/support/revocations.mjs';
-import { makeLink, post, prefixOf } from '../e2e/support/sign_in.mjs';
+import { PROXY_PROOF, makeLink, post, prefixOf } from '../e2e/support/sign_in.mjs';
 import { releasesWith, unpack } from './released.mjs';
 import { createSignInCluster, syncDevice, turnBackClock } from './sign_in_scene.mjs';
 
@@ -58,7 +58,7 @@ for (const release of releasesWith('sign_in.json')) {
         (await post(`${node.http}/sign-in/renew`, signedIn.invitation)).token,
         (await post(`${node.http}/sign-in/renew`, signedIn.device)).token,
         await invite(inkmesh, 'Ms Lee'),
-        (await post(`${node.http}/sign-in`, undefined, '', { 'x-user': 'Ms Lee' })).token,
+        (await post(`${node.http}/sign-in`, undefined, '', { ...PROXY_PROOF, 'x-user': 'Ms Lee' })).token,
       ];
       for (const token of tokens) assert.deepEqual([prefixOf(token), await takes(node, token)], [seen.prefix, true]);
     });

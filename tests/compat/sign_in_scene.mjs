@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { ask } from '../e2e/support/revocations.mjs';
-import { makeLink, post, prefixOf } from '../e2e/support/sign_in.mjs';
+import { PROXY_PROOF, makeLink, post, prefixOf, writeProxySecret } from '../e2e/support/sign_in.mjs';
 import { buildShim } from '../faults/host.mjs';
 import { STORAGE } from './scene.mjs';
 
@@ -41,6 +41,7 @@ export async function createSignInCluster(anonymous) {
   const auth = { keys: '[{id: k1, algorithm: HS256, secret_file: token.secret}]', sign_in: '{key: k1, user_header: X-User}', ...(anonymous && { anonymous }) };
   const cluster = await Cluster.create({ nodes: 1, settings: { storage: STORAGE, trusted_proxies: '[127.0.0.1]', auth } });
   await writeFile(path.join(cluster.folder, 'token.secret'), SECRET, { mode: 0o600 });
+  await writeProxySecret(cluster.folder);
   /** @param {string} program @param {...string} words */
   const command = async (program, ...words) => {
     const { code, stdout, stderr } = await run(program, words, { cwd: cluster.folder, env: cluster.env });
@@ -105,7 +106,7 @@ export async function writeSignIn(program, web) {
       edit: await makeLink(node, device, { channel, right: 'write', reset: true }),
       text: await makeLink(node, device, { room, right: 'write' }),
     };
-    const byProxy = (await post(`${node.http}/sign-in`, undefined, '', { 'x-user': 'Ms Lee' })).token;
+    const byProxy = (await post(`${node.http}/sign-in`, undefined, '', { ...PROXY_PROOF, 'x-user': 'Ms Lee' })).token;
 
     const bob = await renew(await invite(program, 'Bob'));
     const bobsLink = await makeLink(node, bob, { channel: `drawing_${prefixOf(bob)}plan`, right: 'read' });

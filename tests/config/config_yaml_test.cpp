@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/cluster_config.h"
+#include "config/config_access.h"
 #include "config_test_support.h"
 
 namespace inkmesh::config::config_yaml_test {
@@ -209,8 +210,7 @@ TEST(ConfigYaml, SignInNeedsASecretAndSettingsThatLetItWork) {
   };
   EXPECT_EQ(parse(with("{key: s}")).auth->sign_in->days, 365U);
   const SignInSettings again =
-      *parse(to_yaml(parse(with("{key: s, days: 30, user_header: Remote-User}\ntrusted_proxies: [10.0.0.2]"))))
-           .auth->sign_in;
+      *parse(to_yaml(parse(with("{key: s, days: 30, user_header: Remote-User}")))).auth->sign_in;
   EXPECT_EQ(again.key + ' ' + std::to_string(again.days) + ' ' + again.user_header, "s 30 Remote-User");
   for (const auto& [sign_in, error] : std::vector<std::pair<std::string, std::string>>{
            {"true", "cluster.yaml:8: auth.sign_in: expected a map that names the key"},
@@ -219,7 +219,6 @@ TEST(ConfigYaml, SignInNeedsASecretAndSettingsThatLetItWork) {
            {"{key: " + std::string(64, 'a') + "}", "found a text that may be a secret"},
            {"{key: s, days: 731}", "auth.sign_in.days: expected a whole number from 1 to 730"},
            {"{key: s, user_header: \"X-User:\"}", "expected the name of a header"},
-           {"{key: s, user_header: X-User}", "trusted_proxies: missing"},
            {"{key: s}\nkeep: [{channels: \"*\", idle_days: 400}]", "would also delete people's lists"},
            {"{key: s}\nkeep: [{channels: \"boards:a*\", days: 9}]", "boards:a* would also delete people's lists"},
            {"{key: s}\nkeep: [{channels: \"boards:0123456789abcdef\", strokes: 9}]", "would also delete"},
@@ -338,6 +337,23 @@ TEST(ConfigYaml, ListsAtMostAHundredMistakes) {
   } catch (const ConfigError& error) {
     EXPECT_EQ(error.mistakes().size(), 101U);
     EXPECT_THAT(error.what(), HasSubstr("and 400 more errors"));
+  }
+}
+
+TEST(ConfigYaml, WithoutAuthEveryAddressForCallersIsLoopback) {
+  const auto mistakes = [](const std::string& addresses, const std::string& more = {}) {
+    const auto found =
+        unprotected(parse("nodes: [{id: a, gossip: 127.0.0.1:2, mesh: 127.0.0.1:3, " + addresses + "}]\n" + more));
+    return found.empty() ? "" : found.front().key + ": " + found.front().text;
+  };
+  EXPECT_EQ(mistakes("client: localhost:1, admin: '[::1]:4'"), "");
+  EXPECT_EQ(mistakes("client: {listen: 127.0.0.1:1, advertise: 'http://localhost:1'}"), "");
+  for (const char* addresses :
+       {"client: 10.0.0.7:1", "client: 127.0.0.1:1, admin: 0.0.0.0:4", "client: 127.0.0.1:1, admin: a.example:4",
+        "client: {listen: 127.0.0.1:1, advertise: 'https://a.example'}",
+        "client: {listen: 127.0.0.1:1, advertise: a.example:1}"}) {
+    EXPECT_THAT(mistakes(addresses), StartsWith("auth: missing")) << addresses;
+    EXPECT_EQ(mistakes(addresses, "auth: none"), "") << addresses;
   }
 }
 

@@ -79,8 +79,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (const auto door = server::front_door("GET", target))
     expect(door->headers.at(0).second.find_first_of("?#") == 6 && starts_with(door->headers[0].second, "boards"));
 
-  const std::string head = "POST /sign-in HTTP/1.1\r\n" + std::string(text) + "\r\n\r\n";
-  const auto vouched = server::vouched_user({true, false, true, head, "/sign-in"}, "X-User");
+  const std::string secret(32, 's');
+  const std::string head =
+      "POST /sign-in HTTP/1.1\r\nX-Inkmesh-Proxy-Secret: " + secret + "\r\n" + std::string(text) + "\r\n\r\n";
+  const auto vouched = server::vouched_user({true, head, "/sign-in"}, "X-User", access::ProxySecret(secret));
   if (const auto* user = std::get_if<std::string>(&vouched)) {
     const access::TokenPtr person = token_in(std::get<server::HttpResponse>(ask("POST", "/sign-in", {}, *user)).body);
     expect(access::is_personal(*person) && person->user->id == *user);

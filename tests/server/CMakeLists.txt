@@ -25,6 +25,7 @@ inkmesh_test(test_server
     http_test.cpp
     missing_page_test.cpp
     limits_test.cpp
+    local_gate_test.cpp
     long_messages_test.cpp
     outbox_test.cpp
     sessions_test.cpp

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,21 +13,28 @@ namespace {
 
 using testing::HasSubstr;
 
+const std::string kSecret(32, 's');
+const std::string kProof = "x-inkmesh-proxy-secret: " + kSecret + "\r\n";
+
 /// The user, or the status and the body of the refusal.
-std::string verdict(const std::string& headers, SignInCaller caller = {true, false, true},
-                    const std::string& target = "/sign-in") {
-  const std::string head = "POST " + target + " HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n";
+std::string verdict(const std::string& headers, SignInCaller caller = {true}, const std::string& target = "/sign-in",
+                    const std::string& proof = kProof) {
+  const std::string head = "POST " + target + " HTTP/1.1\r\nHost: a\r\n" + proof + headers + "\r\n";
   caller.head = head;
   caller.path = "/sign-in";
-  const auto user = vouched_user(caller, "X-User");
+  const auto user = vouched_user(caller, "X-User", access::ProxySecret(kSecret + "\r\n"));
   const auto* refusal = std::get_if<HttpResponse>(&user);
   return refusal == nullptr ? std::get<std::string>(user) : std::to_string(refusal->status) + ' ' + refusal->body;
 }
 
-TEST(SignInGate, OnlyATrustedProxyThatReadsTheRequestVouches) {
+TEST(SignInGate, OnlyAProxyWithTheSecretVouches) {
   EXPECT_EQ(verdict("x-user:  CN=Zoë, OU=Staff \r\n"), "CN=Zoë, OU=Staff");
-  EXPECT_THAT(verdict("X-User: ann\r\n", {false, false, true}), HasSubstr("trusted_proxies"));
-  EXPECT_THAT(verdict("X-User: ann\r\n", {true, true, true}), HasSubstr("unread"));
+  const std::string name = "X-Inkmesh-Proxy-Secret: ";
+  for (const std::string& proof : {std::string(), name + "\r\n", name + kSecret.substr(1) + "\r\n",
+                                   name + kSecret + "s\r\n", name + "guess\r\n" + kProof, "Other: " + kProof})
+    EXPECT_THAT(verdict("X-User: ann\r\n", {true}, "/sign-in", proof), HasSubstr("must also send")) << proof;
+  for (const std::string& weak : {std::string("\n"), kSecret.substr(1), kSecret + " ", kSecret + "\n" + kSecret})
+    EXPECT_THROW(access::ProxySecret{weak}, std::runtime_error) << weak;
 }
 
 TEST(SignInGate, TheHeaderNamesExactlyOneValidUser) {
@@ -44,14 +52,14 @@ TEST(SignInGate, TheHeaderNamesExactlyOneValidUser) {
 
 TEST(SignInGate, OtherSpellingsOfThePathAreRefused) {
   for (const char* target : {"/%73ign-in", "/sign-in?a", "/sign-in#/../a", "http://a/sign-in"})
-    EXPECT_THAT(verdict("X-User: ann\r\n", {true, false, true}, target), HasSubstr("exactly /sign-in")) << target;
+    EXPECT_THAT(verdict("X-User: ann\r\n", {true}, target), HasSubstr("exactly /sign-in")) << target;
 }
 
 TEST(SignInGate, PagesOfOtherSitesAreRefused) {
-  EXPECT_THAT(verdict("X-User: ann\r\n", {true, false, false}), HasSubstr("other sites"));
+  EXPECT_THAT(verdict("X-User: ann\r\n", {false}), HasSubstr("other sites"));
   EXPECT_THAT(verdict("X-User: ann\r\nSec-Fetch-Site: same-site\r\n"), HasSubstr("other sites"));
   // The proxy has replaced Host, so only the browser knows.
-  EXPECT_EQ(verdict("X-User: ann\r\nSec-Fetch-Site: same-origin\r\n", {true, false, false}), "ann");
+  EXPECT_EQ(verdict("X-User: ann\r\nSec-Fetch-Site: same-origin\r\n", {false}), "ann");
 }
 
 TEST(SignInGate, OnlyTheBareAddressLeadsToTheStartPage) {

@@ -55,7 +55,8 @@ std::string explain_access(const ClusterConfig& cluster) {
   std::string text;
   if (!cluster.auth) {
     text += cluster.open_to_all ? "EVERYBODY who reaches a client port can read and write all drawings (auth: none).\n"
-                                : "Everybody on this machine can read and write all drawings (no auth).\n";
+                                : "Everybody on this machine can read and write all drawings (no auth). Proxies and "
+                                  "other sites are refused.\n";
   } else {
     text += "Clients need a token that one of " + counted(cluster.auth->keys.size(), "key") + " has signed.\n";
     std::vector<std::string> rights;

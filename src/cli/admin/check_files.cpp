@@ -18,6 +18,7 @@
 #include "access/key_file.h"
 #include "access/node_key.h"
 #include "access/openssl.h"
+#include "access/proxy_secret.h"
 #include "access/tls.h"
 #include "access/token.h"
 #include "access/webhook_keys.h"
@@ -86,6 +87,8 @@ class Checks {
         found_.warnings.insert(found_.warnings.end(), checker.warnings().begin(), checker.warnings().end());
       });
     }
+    if (const std::string file = access::proxy_secret_file(cluster_); !file.empty())
+      read({file}, [&file] { access::ProxySecret::load(file); });
     for (const WebhookSettings& hook : cluster_.webhooks) {
       std::vector<std::string> files = {hook.secret_file};
       if (!hook.ca_file.empty()) files.push_back(hook.ca_file);

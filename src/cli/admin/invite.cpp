@@ -6,8 +6,8 @@
 #include <string>
 #include <variant>
 
+#include "access/board_name.h"
 #include "access/sign_in.h"
-#include "base/board_name.h"
 #include "base/clock.h"
 #include "base/printable.h"
 #include "base/text.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <thread>
 
-#include "base/board_name.h"
+#include "access/board_name.h"
 #include "base/reserved_names.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"

@@ -96,6 +96,7 @@ std::string refusal_of(const HttpAnswer& answer, const std::string& url, const s
   const std::string message = answer.message();
   const std::string reason = message.empty() ? "" : " (" + message + ")";
   if (answer.status == 401) return "the node wants a valid token with the right admin: --token names it" + reason;
+  if (answer.problem() == ProblemCode::local_only) return message;
   if (answer.status == 403) return needs + reason;
   if (answer.status != 404 && answer.status != 405) {
     return "the node answers with HTTP status " + std::to_string(answer.status) + reason;

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string_view>
 
-#include "base/board_name.h"
+#include "access/board_name.h"
 #include "base/cluster_config.h"
 #include "base/ip_network.h"
 #include "base/percent_encoding.h"

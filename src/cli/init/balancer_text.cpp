@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include "access/proxy_secret.h"
 #include "base/cluster_config.h"
 #include "base/text.h"
 #include "cli/init/shipped_files.h"
@@ -167,6 +168,26 @@ std::string with_safe_defaults(const std::string& balancer_file, std::vector<std
                  with_comments(shipped.begin(), in_shipped("frontend to_https"), "#"), in_shipped("frontend clients"));
     added.emplace_back("frontend to_https");
   }
+  return join_lines(lines);
+}
+
+std::string with_proxy_secret(const std::string& balancer_file, std::vector<std::string>& added) {
+  Lines lines = split_lines(balancer_file);
+  const auto find_line = [&lines](const Lines& wanted) {
+    return std::find_if(lines.begin(), lines.end(), [&wanted](const std::string& line) {
+      const Lines words = split_words(line);
+      return std::search(words.begin(), words.end(), wanted.begin(), wanted.end()) != words.end();
+    });
+  };
+  const auto login = find_line({"backend", "login"});
+  if (login == lines.end() || find_line({"use_backend", "login", "if", "{", "path", "/sign-in"}) == lines.end() ||
+      find_line({access::kProxySecretHeader}) != lines.end()) {
+    return balancer_file;
+  }
+  // deploy/init/install-balancer writes the map, because everybody can read haproxy.cfg.
+  lines.insert(login + 1, std::string("    http-request set-header ") + access::kProxySecretHeader +
+                              " %[str(secret),map(/etc/haproxy/inkmesh-secret.map)]");
+  added.emplace_back(access::kProxySecretHeader);
   return join_lines(lines);
 }
 

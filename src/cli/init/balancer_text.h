@@ -25,4 +25,8 @@ std::optional<std::string> with_servers(const std::string& balancer_file, const 
 /// made, or has commented out, is left alone.
 std::string with_safe_defaults(const std::string& balancer_file, std::vector<std::string>& added);
 
+/// Makes the manual's `backend login` send the secret of the sign-on proxy, and adds the header's name to `added`. A file that sends it
+/// anywhere, or has no such login, is left alone.
+std::string with_proxy_secret(const std::string& balancer_file, std::vector<std::string>& added);
+
 }  // namespace inkmesh::cli::setup

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "access/proxy_secret.h"
 #include "access/token_keys.h"
 #include "base/cluster_config.h"
 #include "base/ip_network.h"
@@ -52,6 +53,10 @@ bool is_trusted_proxy(const ClusterConfig& cluster, const std::string& host) {
   });
 }
 
+bool has_sign_on_proxy(const ClusterConfig& cluster) {
+  return !access::proxy_secret_file(cluster).empty();
+}
+
 /// A line for each node but `except`, if other servers can reach its admin address.
 std::string admin_urls(const ClusterConfig& cluster, const NodeId& except) {
   std::string lines;
@@ -80,7 +85,7 @@ std::string node_installer(const NodeId& node, const ClusterConfig& cluster, con
 }  // namespace
 
 std::vector<std::string> shared_files_of(const ClusterConfig& cluster) {
-  std::set<std::string> paths;
+  std::set<std::string> paths{access::proxy_secret_file(cluster)};
   for (const TokenKeySettings& key : cluster.auth ? cluster.auth->keys : std::vector<TokenKeySettings>())
     paths.insert(key.file);
   for (const WebhookSettings& hook : cluster.webhooks)
@@ -213,7 +218,8 @@ std::string Setup::balancer_file(std::vector<std::string>& mended) const {
     throw UsageError(folder_.path(kBalancerFile) +
                      " has no server line in 'backend nodes'. Add one, or delete the file to get a new one");
   }
-  return with_safe_defaults(*text, mended);
+  const std::string safe = with_safe_defaults(*text, mended);
+  return has_sign_on_proxy(cluster_) ? with_proxy_secret(safe, mended) : safe;
 }
 
 void Setup::check_secrets() const {
@@ -227,6 +233,11 @@ void Setup::check_secrets() const {
       throw UsageError(folder_.path(name) + ": " + error.what());
     }
   }
+  try {
+    static_cast<void>(access::ProxySecret(folder_.read(access::kProxySecretName)));
+  } catch (const std::runtime_error& error) {
+    throw UsageError(folder_.path(access::kProxySecretName) + ": " + error.what());
+  }
   for (const NodeSettings& node : cluster_.nodes) {
     if (node.keys.empty() || !folder_.has_key(node.id)) continue;
     if (std::find(node.keys.begin(), node.keys.end(), folder_.key_of(node.id)) != node.keys.end()) continue;
@@ -238,6 +249,7 @@ void Setup::check_secrets() const {
 }
 
 void Setup::write() {
+  if (!folder_.has(access::kProxySecretName)) folder_.write(access::kProxySecretName, random_secret());
   check_secrets();
   if (!is_new_) {
     // The servers may have any earlier version of a cluster file that comes without its history.
@@ -252,7 +264,19 @@ void Setup::write() {
   if (!mended.empty())
     std::cout << "Added safer defaults to " << folder_.path(kBalancerFile) << ": " << joined(mended) << ".\n";
   write_nodes();
-  folder_.write(std::string(kBalancerFolder) + "/" + kBalancerFile, balancer_text);
+  write_balancer(balancer_text);
+}
+
+void Setup::write_balancer(const std::string& text) const {
+  const std::string subfolder = std::string(kBalancerFolder) + "/";
+  folder_.write(subfolder + kBalancerFile, text);
+  if (has_sign_on_proxy(cluster_)) {
+    folder_.write(subfolder + access::kProxySecretName, folder_.read(access::kProxySecretName));
+    folder_.write_list(subfolder + kSecretsFile, {access::kProxySecretName});
+  } else {
+    folder_.remove(subfolder + access::kProxySecretName);
+    folder_.remove(subfolder + kSecretsFile);
+  }
   write_installer(kBalancerFolder, replace_all(kBalancerInstaller, "@NAME@", name_));
 }
 

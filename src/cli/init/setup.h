@@ -20,7 +20,7 @@ inline constexpr const char* kSecretFile = "token.secret";
 inline constexpr const char* kBalancerFolder = "balancer";
 /// In the folder of a server that was added later: the admin addresses of the other nodes, of which its installer asks one.
 inline constexpr const char* kJoinsFile = "joins";
-/// In a server's folder: the names of the keys and secrets that its installer installs.
+/// In a server's or the balancer's folder: the names of the keys and secrets that its installer installs.
 inline constexpr const char* kSecretsFile = "secrets";
 /// In a server's folder: its other addresses, from which it connects to some machines.
 inline constexpr const char* kSourcesFile = "sources";
@@ -72,6 +72,7 @@ class Setup {
   void check_secrets() const;
   void save(const std::string& name, const std::string& text) const;
   void write_nodes() const;
+  void write_balancer(const std::string& text) const;
   void write_secrets(const NodeId& node) const;
   void write_installer(const std::string& subfolder, const std::string& script) const;
 

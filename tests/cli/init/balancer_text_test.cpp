@@ -37,6 +37,14 @@ TEST(BalancerText, OnlyTheLinesOfNodesAreReplaced) {
   EXPECT_FALSE(with_servers("backend nodes\n" + other, kServers, {}));
 }
 
+TEST(BalancerText, TheProxySecretGoesOnlyToTheLoginOfSignIn) {
+  std::vector<std::string> added;
+  for (const std::string& other :
+       {new_balancer_file("a.example.org"), std::string("use_backend login if { path /app }\nbackend login\n")})
+    EXPECT_EQ(with_proxy_secret(other, added), other);
+  EXPECT_THAT(added, IsEmpty());
+}
+
 TEST(BalancerText, ANewFileHasAllSafeDefaults) {
   EXPECT_THAT(added_to(new_balancer_file("a.example.org")), IsEmpty());
   EXPECT_EQ(name_in_balancer_file(new_balancer_file("a.example.org")), "a.example.org");

@@ -415,7 +415,7 @@ it('each route needs the cookie and a page of the app, whatever Authorization th
   for (const origin of ['https://other.example.org', `${APP}.other.example`, 'null'])
     assert.deepEqual(await statuses({ ...headers, origin }), Array(6).fill(403), origin);
   assert.equal((await ask({ ...headers, ...admin }, '/channels/team8:chat/strokes')).status, 403);
-  assert.equal((await ask(headers, '/sign-in', { method: 'POST' })).status, 403);
+  assert.equal((await ask(headers, '/sign-in', { method: 'POST' })).status, 409);
   assert.equal((await fetch(`https://${nginx.address}/inkmesh-token`, { headers })).status, 404);
 });
 

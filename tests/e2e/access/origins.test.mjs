@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Raw } from '../support/attack.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
+import { freePort, until } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 
 const APP = 'https://app.example.org';
@@ -11,8 +12,8 @@ let open;
 let closed;
 before(async () => {
   [open, closed] = await Promise.all([
-    Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1 } }),
-    Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1, origins: `["${APP}"]` } }),
+    Cluster.start({ nodes: 1, settings: { auth: 'none', replicas: 1, ack: 1 } }),
+    Cluster.start({ nodes: 1, settings: { auth: 'none', replicas: 1, ack: 1, origins: `["${APP}"]` } }),
   ]);
 });
 after(() => Promise.all([open?.stop(), closed?.stop()]));
@@ -59,6 +60,56 @@ describe('pages at other origins', () => {
     assert.match(answer.head, /access-control-allow-methods: .*POST/i);
     assert.match(answer.head, /access-control-allow-headers: .*authorization/i);
     assert.equal((await ask('https://evil.example')).status, 403);
+  });
+});
+
+describe('a cluster file without auth', () => {
+  const HANDSHAKE = 'Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==';
+  const OWN = 'Host: localhost';
+  let local;
+  let admin;
+  before(async () => {
+    admin = { nodes: [{ port: await freePort() }] };
+    local = await Cluster.start({ nodes: 1, prepare: ({ nodes }) => (nodes[0].settings.admin = `127.0.0.1:${admin.nodes[0].port}`) });
+  });
+  after(() => local?.stop());
+
+  it('refuses other sites, other host names and proxies on every route and socket', async () => {
+    const strangers = [`${OWN}\r\nOrigin: ${APP}`, `${OWN}\r\nOrigin: null`, 'Host: rebound.example', `${OWN}\r\nX-Forwarded-For: 127.0.0.1`];
+    const lines = ['GET /', 'GET /status', 'GET /readyz', 'GET /nothing', 'OPTIONS /', 'GET /channels/d/strokes', 'GET /channels/d/events',
+      'POST /channels/d/strokes', 'DELETE /channels/d', 'DELETE /documents/d', 'POST /backup'];
+    for (const headers of strangers) {
+      const requests = lines.map((line) => `${line} HTTP/1.1\r\n${headers}`);
+      for (const path of ['/ws', '/yjs', '/yjs/d']) requests.push(`GET ${path} HTTP/1.1\r\n${headers}\r\n${HANDSHAKE}`);
+      for (const request of requests) assert.equal((await answerTo(local, request)).status, 403, request);
+      assert.equal((await answerTo(admin, `GET /status HTTP/1.1\r\n${headers}`)).status, 403, headers);
+    }
+    const refused = await fetch(`${local.nodes[0].http}/channels/d`, { method: 'DELETE', headers: { via: '1.1 proxy' } });
+    assert.match(await refused.text(), /no proxy.*auth: none.*"problem":"local_only"/);
+  });
+
+  it('serves programs and pages on its machine, also after a link from another site', async () => {
+    for (const headers of [OWN, `${OWN}\r\nOrigin: http://localhost:5173`, `${OWN}\r\nSec-Fetch-Site: cross-site`]) {
+      assert.equal((await answerTo(local, `GET /channels/d/strokes HTTP/1.1\r\n${headers}`)).status, 200, headers);
+      assert.equal((await answerTo(local, `GET /ws HTTP/1.1\r\n${headers}\r\n${HANDSHAKE}`)).status, 101, headers);
+    }
+    assert.equal((await answerTo(admin, `GET /metrics HTTP/1.1\r\n${OWN}`)).status, 200);
+  });
+
+  it('disconnects the strangers that auth: none had let in', async () => {
+    const [node] = local.nodes;
+    const reload = async (status) => {
+      await local.writeConfig();
+      node.reload();
+      const ask = () => answerTo(local, get('/healthz')).catch(() => ({})); // the reload may end this connection too
+      await until(`strangers get ${status}`, async () => (await ask()).status === status);
+    };
+    local.settings.auth = 'none';
+    await reload(200);
+    const wire = await Wire.open(node.ws, { hello: 'stranger', headers: { Origin: APP } });
+    delete local.settings.auth;
+    await reload(403);
+    await wire.closed;
   });
 });
 

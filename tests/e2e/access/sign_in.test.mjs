@@ -12,7 +12,7 @@ import { seeded } from '../../../web/test/support/fake_room.mjs';
 import { inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { refuses, takes } from '../support/revocations.mjs';
-import { claimsOf, invite, makeLink, post, prefixOf, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
+import { PROXY_PROOF, claimsOf, invite, makeLink, post, prefixOf, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
 import { Wire } from '../support/wire.mjs';
 import { LATEST, leave, openPage } from '../support/yjs_pages.mjs';
 import { sayHello } from './scenarios.mjs';
@@ -31,10 +31,10 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-/** Unlike fetch(), this sends any header, from any address of this machine. */
-async function request(node, method, target, { token, body, headers, localAddress } = {}) {
+/** Unlike fetch(), this sends any header. */
+async function request(node, method, target, { token, body, headers } = {}) {
   const all = { ...(token && { authorization: `Bearer ${token}` }), ...headers };
-  const sent = http.request({ host: '127.0.0.1', port: node.port, method, path: target, headers: all, localAddress, agent: false });
+  const sent = http.request({ host: '127.0.0.1', port: node.port, method, path: target, headers: all, agent: false });
   const [answer] = await once(sent.end(body), 'response');
   return { status: answer.statusCode, headers: answer.headers, text: Buffer.concat(await answer.toArray()).toString() };
 }
@@ -111,20 +111,20 @@ it('revoking a person ends her devices and links, also at a node that was down, 
   assert.ok(await takes(ws3, await makeLink(ws1, second.token, { channel, right: 'read' })));
 });
 
-it('the user header counts only from a trusted proxy, on one route, and for no page of another site', async () => {
-  const headers = { 'x-user': 'eve' };
+it('the user header counts only beside the proxy\'s secret, on one route, and for no page of another site', async () => {
+  const headers = { ...PROXY_PROOF, 'x-user': 'eve' };
   const own = await request(ws1, 'POST', '/sign-in', { headers: { ...headers, origin: ws1.http, authorization: 'Bearer of-the-proxy' } });
   assert.deepEqual([own.status, own.headers['access-control-allow-origin'], own.headers['cache-control']], [201, undefined, 'no-store']);
   const { token } = JSON.parse(own.text);
   assert.equal(prefixOf(token), (await invite(cluster, 'eve')).prefix);
   assert.equal((await post(`${ws1.http}/sign-in/renew`, token)).status, 403);
   for (const [status, target, options] of [
-    [403, '/sign-in', { headers, localAddress: '127.0.0.2' }],
-    [403, '/sign-in', { headers: { ...headers, 'x-forwarded-for': '127.0.0.1' }, localAddress: '127.0.0.2' }],
+    [403, '/sign-in', { headers: { 'X-User': 'eve' } }],
+    [403, '/sign-in', { headers: { ...headers, 'x-inkmesh-proxy-secret': 'b8'.repeat(32) } }],
     [403, '/sign-in', { headers: { ...headers, origin: 'https://other.example.org' } }],
     [403, '/sign-in', { headers: { ...headers, origin: 'null' } }],
     [403, '/sign-in', { token }],
-    [400, '/sign-in', { headers: { 'x-user': ['eve', 'bob'] } }],
+    [400, '/sign-in', { headers: { ...PROXY_PROOF, 'x-user': ['eve', 'bob'] } }],
     [400, '/%73ign-in', { headers }],
     [401, '/sign-in/', { headers }],
     [401, '/sign-in/renew', { headers }],
@@ -194,7 +194,7 @@ for (let seed = 1; seed <= SEEDS; ++seed) {
     };
 
     for (let step = 0; step < 120; ++step) {
-      const [node, one, headers] = [pick(cluster.nodes), pick(held), { 'x-user': pick(users) }];
+      const [node, one, headers] = [pick(cluster.nodes), pick(held), { ...PROXY_PROOF, 'x-user': pick(users) }];
       const place = one.place && random() < 0.5 ? one.place : pick(places);
       const has = (right) => RIGHTS.indexOf(rightOf(one, place)) >= RIGHTS.indexOf(right);
       const about = `step ${step}: ${JSON.stringify({ ...one, token: undefined })} at ${JSON.stringify(place)}`;

@@ -192,7 +192,7 @@ it("Socket.IO's chat keeps what is typed while its server hangs and is replaced"
 });
 
 it('chat.html continues when nodes are killed, scrolls back, and shows text as text', async (test) => {
-  const cluster = await Cluster.start();
+  const cluster = await Cluster.start({ settings: { origins: '["null"]' } }); // the page is a file
   test.after(() => cluster.stop());
   const [ws1, ws2] = cluster.nodes;
   const old = Array.from({ length: 110 }, (_, n) => `old ${n}`);

@@ -17,7 +17,7 @@ let browser;
 let teacher;
 let pupil;
 before(async () => {
-  cluster = await Cluster.start({ nodes: 3 });
+  cluster = await Cluster.start({ nodes: 3, settings: { auth: 'none' } });
   [{ http }] = cluster.nodes;
   browser = await launch('--host-resolver-rules=MAP school.test 127.0.0.1');
   teacher = await BoardWindow.lean(browser, { colorScheme: 'dark' });

@@ -20,7 +20,7 @@ let browser;
 let ann;
 let bob;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ settings: { auth: 'none' } });
   browser = await launch();
   [ann, bob] = [await BoardWindow.lean(browser), await BoardWindow.lean(browser)];
 });

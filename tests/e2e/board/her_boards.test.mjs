@@ -7,7 +7,7 @@ import { BoardWindow, shape, storedNow } from '../support/board.mjs';
 import { launch, storeCardBeforeLeaving } from '../support/browser.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
-import { claimsOf, invite, makeLink, post, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
+import { PROXY_PROOF, claimsOf, invite, makeLink, post, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
 import { choose, menuOf, retitle } from './card_menu.mjs';
 
 const PHONE = { viewport: { width: 390, height: 700 } };
@@ -129,7 +129,7 @@ it('the front door says how to get in, and nobody sees the boards of the person 
 });
 
 it("a proxy signs a person in without a click, but not after she has signed out", async (test) => {
-  const window = await newWindow(test, { extraHTTPHeaders: { 'X-Forwarded-User': 'cleo' } });
+  const window = await newWindow(test, { extraHTTPHeaders: { ...PROXY_PROOF, 'X-Forwarded-User': 'cleo' } });
   const { page } = window;
   await page.goto(`${http}/`);
   assert.equal(await openSignOut(page, 'cleo'), '');
@@ -137,7 +137,7 @@ it("a proxy signs a person in without a click, but not after she has signed out"
   await page.getByRole('link', { name: 'Sign in' }).click();
   await signedInAs(page, 'cleo').waitFor();
   assert.equal(page.url(), `${http}/boards`);
-  await window.context.setExtraHTTPHeaders({ 'X-Forwarded-User': 'dora' });
+  await window.context.setExtraHTTPHeaders({ ...PROXY_PROOF, 'X-Forwarded-User': 'dora' });
   await page.addInitScript(() => new MutationObserver(() => (globalThis.hasShownHer ||= document.body?.textContent.includes('cleo')))
     .observe(document, { childList: true, subtree: true }));
   await page.reload();

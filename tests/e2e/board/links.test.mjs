@@ -8,7 +8,7 @@ import { BoardWindow, shape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { assertAccessible, rename, saved } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
-import { claimsOf, invite, makeLink, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
+import { PROXY_PROOF, claimsOf, invite, makeLink, revokePerson, startWithSignIn } from '../support/sign_in.mjs';
 
 const decodeQr = createRequire(new URL('../../../web/', import.meta.url))('jsqr');
 const CLIPBOARD = { permissions: ['clipboard-read', 'clipboard-write'] };
@@ -454,7 +454,7 @@ it('her own link does not lock her out; signing out and revoking do', async () =
 });
 
 it('"Sign in" leads through the proxy and back to her text; a refused token is replaced, also if the proxy answers late', async (test) => {
-  const { page, context } = await BoardWindow.lean(browser, { extraHTTPHeaders: { 'x-forwarded-user': 'ann' } });
+  const { page, context } = await BoardWindow.lean(browser, { extraHTTPHeaders: { ...PROXY_PROOF, 'x-forwarded-user': 'ann' } });
   test.after(() => context.close());
   const address = `${node.http}/text?room=${ann.prefix}proxy`;
   await page.goto(address);

@@ -59,7 +59,7 @@ async function exported(format) {
 
 describe(`all pages in ${browser}`, () => {
   before(async () => {
-    cluster = await Cluster.start();
+    cluster = await Cluster.start({ settings: { auth: 'none' } });
     proxy = await startProxy(cluster.nodes[1]);
     [teacher, pupil] = await arrive(proxy, ['usual', DESK], ['private', PHONE]);
   });

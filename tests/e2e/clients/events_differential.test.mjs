@@ -33,7 +33,7 @@ const TRANSPORTS = {
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ settings: { auth: 'none' } });
 });
 after(() => cluster.stop());
 

@@ -30,7 +30,7 @@ describe('a cluster without auth', () => {
   let cluster, ws1, ws2, ws3, adminPort, author;
 
   before(async () => {
-    cluster = await Cluster.create({ settings: { trusted_proxies: '[127.0.0.1]' }, timerScale: 10 });
+    cluster = await Cluster.create({ settings: { auth: 'none', trusted_proxies: '[127.0.0.1]' }, timerScale: 10 });
     [ws1, ws2, ws3] = cluster.nodes;
     [adminPort] = await freePorts(1);
     ws1.settings.admin = `127.0.0.1:${adminPort}`;

@@ -44,7 +44,7 @@ async function liveStream(test, node, channel, query, options) {
 describe('without tokens', () => {
   let cluster, ws1, ws2;
   before(async () => {
-    cluster = await Cluster.start({ nodes: 2, settings: { limits: { publish_per_s: 1_000_000, outbox: '512KiB', idle_ms: 3_600_000 } } });
+    cluster = await Cluster.start({ nodes: 2, settings: { auth: 'none', limits: { publish_per_s: 1_000_000, outbox: '512KiB', idle_ms: 3_600_000 } } });
     [ws1, ws2] = cluster.nodes;
   });
   after(() => cluster?.stop());

@@ -112,7 +112,7 @@ suite('hello', () => {
 
   it('WebSockets are at /ws and nowhere else', async () => {
     const raw = await Raw.connect(cluster.nodes[0].port);
-    await raw.write('GET /elsewhere HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
+    await raw.write('GET /elsewhere HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
       'Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\nSec-WebSocket-Version: 13\r\n\r\n');
     assert.equal((await raw.httpHead()).status, 404);
     raw.destroy();

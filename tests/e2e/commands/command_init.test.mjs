@@ -99,6 +99,32 @@ it('adding a server keeps keys, edits and comments', async (test) => {
   }
 });
 
+it('single sign-on brings the secret of its proxy to the servers and the balancer', async (test) => {
+  const { init, files, edit, file, refused } = await workplace(test);
+  const holders = async () => {
+    const all = await files();
+    return Object.keys(all).filter((name) => all[name].includes(all['proxy.secret'].trim())).sort();
+  };
+  await init('10.0.0.7');
+  assert.deepEqual(await holders(), ['proxy.secret']);
+
+  // A folder of 1.0.0 with that manual's login.
+  await rm(file('proxy.secret'));
+  await edit('cluster.yaml', (text) => text.replace('{key: k1}', '{key: k1, user_header: X-Forwarded-Email}'));
+  await edit('haproxy.cfg', (text) =>
+    `${text.replace(/.*\{ path \/sign-in \}/, '    use_backend login if { path /sign-in }')}\nbackend login\n    server oauth2-proxy 127.0.0.1:4180\n`);
+  assert.match(await init(), /X-Inkmesh-Proxy-Secret/);
+  assert.deepEqual(await holders(), ['balancer/proxy.secret', 'proxy.secret', 'ws1/proxy.secret']);
+  const first = await files();
+  assert.match(first['balancer/haproxy.cfg'], /^backend login\n +http-request set-header X-Inkmesh-Proxy-Secret /m);
+  for (const list of ['ws1/secrets', 'balancer/secrets']) assert.match(first[list], /^proxy\.secret$/m);
+  await init();
+  assert.deepEqual(await files(), first);
+
+  await writeFile(file('proxy.secret'), 'short\n');
+  await refused(['init', NAME], /proxy\.secret: expected one word of at least 32/);
+});
+
 it('a file in UTF-16 takes another server, and an empty secret is refused', async (test) => {
   const { init, read, file, refused } = await workplace(test);
   await init('10.0.0.7');
@@ -156,7 +182,7 @@ it('a lost folder is made again from the files of a server, without new keys', a
   await mkdir(file(''));
   await writeFile(file('cluster.yaml'), before['cluster.yaml'], { mode: 0o600 });
   await refused(['init', NAME], /token.secret is missing. Copy/);
-  await writeFile(file('token.secret'), before['token.secret'], { mode: 0o600 });
+  for (const name of ['token.secret', 'proxy.secret']) await writeFile(file(name), before[name], { mode: 0o600 });
   await init();
   assert.deepEqual(secretsOf(await files()).sort(), secretsOf(before).filter(([name]) => !name.endsWith('.key')).sort());
 });

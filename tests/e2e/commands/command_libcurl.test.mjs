@@ -140,7 +140,7 @@ describe('behind a proxy', () => {
   });
 
   it('a request whose Expect is refused is sent once more without it', async (test) => {
-    const cluster = await Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1 } });
+    const cluster = await Cluster.start({ nodes: 1, settings: { auth: 'none', replicas: 1, ack: 1 } });
     test.after(() => cluster.stop());
     const [node] = cluster.nodes;
     const posts = [];

@@ -97,7 +97,7 @@ describe('without auth', () => {
   });
 
   before(async () => {
-    cluster = await Cluster.create({ nodes: 2, settings: { replicas: 1, ack: 1 } });
+    cluster = await Cluster.create({ nodes: 2, settings: { auth: 'none', replicas: 1, ack: 1 } });
     admin = await startWithAdmin(cluster);
     await cluster.ready();
     url = cluster.nodes[0].http;

@@ -15,7 +15,7 @@ import {
   answerMistakes, call, description, exercised, mistakes, operationNamed, operations, requestMistakes, send, webhooks,
 } from '../support/openapi.mjs';
 import { freePorts, until } from '../support/process.mjs';
-import { invite } from '../support/sign_in.mjs';
+import { PROXY_PROOF, invite, writeProxySecret } from '../support/sign_in.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { Wire } from '../support/wire.mjs';
 
@@ -329,7 +329,7 @@ describe('with auth', () => {
     ({ cluster, url, admin } = await start({ nodes: 1 }, async ({ folder, settings }) => {
       issuer = await Issuer.create(folder);
       settings.auth = { keys: `[${issuer.yaml}]`, sign_in: '{key: k1, user_header: X-User}' };
-      settings.trusted_proxies = '[127.0.0.1]';
+      await writeProxySecret(folder);
     }));
     token = issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
   });
@@ -346,7 +346,7 @@ describe('with auth', () => {
 
   it('the other operations need no token', async () => {
     for (const operation of operations.filter(({ responses }) => !responses[401])) {
-      const { status } = await send(url, operation, { ...sampleOf(operation), headers: { 'x-user': 'ann' } });
+      const { status } = await send(url, operation, { ...sampleOf(operation), headers: { ...PROXY_PROOF, 'x-user': 'ann' } });
       assert.ok(status !== 401 && status !== 403, `${operation.operationId}: ${status}`);
     }
     assert.deepEqual(Object.keys((await call(url, 'readStatus', 200)).json), description.components.schemas.Status.required);
@@ -381,7 +381,7 @@ describe('with auth', () => {
   });
 
   it('signing in and links', async () => {
-    await call(url, 'signInByProxy', 201, { headers: { 'x-user': 'lee' } });
+    await call(url, 'signInByProxy', 201, { headers: { ...PROXY_PROOF, 'x-user': 'lee' } });
     await call(url, 'signInByProxy', 403);
     await call(url, 'renewSignIn', 201, { token: (await invite(cluster, 'lee')).token });
     for (const id of ['returnFromLogin', 'returnFromLogout', 'readBoardPage']) await call(url, id, 302);

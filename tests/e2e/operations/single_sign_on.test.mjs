@@ -2,14 +2,14 @@
 // server stands in for oauth2-proxy: its cookie is the user's name.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import https from 'node:https';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { askOverHttp2, startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
 import { projectRoot } from '../support/cluster.mjs';
-import { claimsOf, prefixOf } from '../support/sign_in.mjs';
+import { PROXY_PROOF, claimsOf, prefixOf, writeProxySecret } from '../support/sign_in.mjs';
 import { requireTokens } from '../support/tokens.mjs';
 
 const page = await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8');
@@ -44,6 +44,10 @@ before(async () => {
     perAddress: 100,
     prepare: async (unstarted) => {
       await requireTokens(unstarted);
+      await writeProxySecret(unstarted.folder);
+      const [secret] = Object.values(PROXY_PROOF);
+      await writeFile(path.join(unstarted.folder, 'inkmesh-secret.map'), `secret ${secret}\n`);
+      await writeFile(path.join(unstarted.folder, 'inkmesh-secret.conf'), /echo "(proxy_set_header .*)" >/.exec(page)[1].replace(/\$\(.*\)/, secret));
       unstarted.settings.auth.sign_in = blockOf('yaml').split('sign_in: ')[1].trim();
     },
   });
@@ -78,20 +82,23 @@ async function requireNoForgery(address) {
   }
 }
 
-const withPort = (text) => text.replace('127.0.0.1:4180', `127.0.0.1:${login.address().port}`);
+const localized = (text) =>
+  text.replace('127.0.0.1:4180', `127.0.0.1:${login.address().port}`).replace(/\/etc\/\w+(?=\/inkmesh-secret)/, cluster.folder);
+const withoutRefusal = (text) => text.replace(/location = \/sign-in \{[^}]*\}|.*\{ path \/sign-in \}/, '');
 const BALANCERS = {
-  nginx: [startNginx, (text) => text.replace(/location = \/sign-in \{[^}]*\}/, () => withPort(blockOf('nginx')))],
+  nginx: [startNginx, (text) => text.replace(/location = \/sign-in \{[^}]*\}/, () => localized(blockOf('nginx')))],
   HAProxy: [startHaproxy, (text) => {
-    const [rules, backend] = withPort(blockOf('haproxy')).split('\n\n');
+    const [rules, backend] = localized(blockOf('haproxy')).split('\n\n');
     return `${text.replace(/.*\{ path \/sign-in \}/, rules)}\n${backend}`;
   }],
 };
 
 for (const [name, [start, addLogin]] of Object.entries(BALANCERS)) {
-  it(`the shipped file of ${name} lets nobody claim a name`, async (test) => {
-    const { child, address } = await start(cluster);
+  it(`nobody can claim a name behind ${name}, even if it passes a visitor's headers on`, async (test) => {
+    const { child, address } = await start(cluster, undefined, withoutRefusal);
     test.after(() => child.stop());
     await requireNoForgery(address);
+    assert.match((await send(address, 'POST', '/sign-in', FORGED)).text, /must also send the text of proxy\.secret/);
   });
 
   it(`behind ${name}, a teacher signs in and out, and her guests need no login`, async (test) => {

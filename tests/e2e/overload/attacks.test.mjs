@@ -63,7 +63,7 @@ async function answerTo(bytes) {
 }
 
 const ping = '{"type":"ping"}';
-const get = (path, headers = '') => `GET ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n`;
+const get = (path, headers = '') => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`;
 
 describe('invalid frames close the connection with 1002', () => {
   const cases = {
@@ -177,7 +177,7 @@ describe('compression', () => {
   it('of an HTTP body is refused', async () => {
     const { gzipSync } = await import('node:zlib');
     const bomb = gzipSync(Buffer.alloc(12 << 20));
-    const status = await answerTo(Buffer.concat([Buffer.from('POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\n' +
+    const status = await answerTo(Buffer.concat([Buffer.from('POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\n' +
       `Content-Encoding: gzip\r\nContent-Length: ${bomb.length}\r\n\r\n`), bomb]));
     assert.ok([400, 413, 415].includes(status), `${status}`);
   });
@@ -190,18 +190,18 @@ describe('invalid HTTP requests are refused', () => {
     'random bytes': Buffer.from(Array.from({ length: 4_000 }, (_, i) => (i * 7919 + 13) & 255)),
     'a TLS hello': Buffer.from('16030100c8010000c40303' + '5a'.repeat(190), 'hex'),
     'NULs': Buffer.alloc(20_000),
-    'a request line of 100,000 bytes': `GET /${'x'.repeat(100_000)} HTTP/1.1\r\nHost: x\r\n\r\n`,
+    'a request line of 100,000 bytes': `GET /${'x'.repeat(100_000)} HTTP/1.1\r\nHost: localhost\r\n\r\n`,
     'a header of 100,000 bytes': get('/healthz', `X: ${'y'.repeat(100_000)}\r\n`),
     'a Last-Event-ID of 600,000 bytes': eventsRequest('c', '', `{${'"a~1":1,'.repeat(75_000)}"a~1":1}`),
     'two long Last-Event-IDs': get('/channels/c/events', `Last-Event-ID: {${'"a~1":1,'.repeat(50_000)}"a~1":1}\r\n`.repeat(2)),
     'a Last-Event-ID of brackets, 90,000 deep': eventsRequest('c', '', '['.repeat(90_000)),
     'a long Last-Event-ID on another route': get('/healthz', `Last-Event-ID: ${'y'.repeat(600_000)}\r\n`),
     '20,000 headers': get('/healthz', 'X-A: b\r\n'.repeat(20_000)),
-    'a body of 10 GB, announced': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 10737418240\r\n\r\n',
-    'a length that is no number': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: many\r\n\r\n',
-    'a negative length': 'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n',
+    'a body of 10 GB, announced': 'POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10737418240\r\n\r\n',
+    'a length that is no number': 'POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\nContent-Length: many\r\n\r\n',
+    'a negative length': 'POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n',
     'a length past 64 bits':
-      'POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999999999999999\r\n\r\n{}',
+      'POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999999999999999\r\n\r\n{}',
     'an upgrade without a key': get('/ws', 'Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n'),
     'a GET of /ws without an upgrade': get('/ws'),
     'a path outside of the files': get('/../../../../etc/passwd'),
@@ -215,7 +215,7 @@ describe('invalid HTTP requests are refused', () => {
   it('an endless body is refused', async () => {
     const raw = await Raw.connect(port);
     raw.keep = false;
-    await raw.write('POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n');
+    await raw.write('POST /channels/c/strokes HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n');
     const chunk = `10000\r\n${'x'.repeat(65_536)}\r\n`;
     let taken = 0;
     while (taken < 400 && await raw.write(chunk)) ++taken;

@@ -8,7 +8,7 @@ import { Wire } from '../support/wire.mjs';
 /** @type {Cluster} */
 let cluster;
 before(async () => {
-  cluster = await Cluster.start({ nodes: 1, settings: { trusted_proxies: '[127.0.0.1]' } });
+  cluster = await Cluster.start({ nodes: 1, settings: { auth: 'none', trusted_proxies: '[127.0.0.1]' } });
 });
 after(() => cluster?.stop());
 

@@ -21,7 +21,7 @@ process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
  */
 export async function startCluster({ tls = false, perAddress = 1, prepare = () => {} } = {}) {
   const cluster = await Cluster.create({
-    settings: { trusted_proxies: '[127.0.0.1]', limits: { connections_per_address: perAddress } },
+    settings: { auth: 'none', trusted_proxies: '[127.0.0.1]', limits: { connections_per_address: perAddress } },
   });
   cluster.certificate = await makeCertificate(cluster.folder);
   if (tls) {

@@ -10,4 +10,4 @@ export const usable = (name) => (tokens ? 'heavy' : name);
 export const handshakeHeaders = (path) => (tokens ? { Authorization: `Bearer ${path.startsWith('/yjs') ? tokens.room : tokens.drawing}` } : {});
 
 /** The header lines that each HTTP request for a drawing has. */
-export const HEADERS = `Host: x\r\n${tokens ? `Authorization: Bearer ${tokens.drawing}\r\n` : ''}`;
+export const HEADERS = `Host: localhost\r\n${tokens ? `Authorization: Bearer ${tokens.drawing}\r\n` : ''}`;

@@ -153,7 +153,7 @@ async function openViewers(begin) {
 const floods = {
   /** Connections that never send a whole request, and are reopened when the node closes them. */
   half_open() {
-    const begins = ['', 'GET /ws HTTP/1.1\r\nHost: x\r\nUpgrade: websock', Buffer.from('160301', 'hex')];
+    const begins = ['', 'GET /ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websock', Buffer.from('160301', 'hex')];
     return repeat(Math.ceil(count / AT_ONCE) + 1, async () => {
       const wanted = Math.min(AT_ONCE, count - (tally.opened - tally.closed));
       await Promise.all(Array.from({ length: wanted }, async (_, i) => (await tcp())?.write(begins[i % begins.length])));
@@ -173,11 +173,11 @@ const floods = {
   bodies: () => pourUntilClosed(tcp, Buffer.alloc(1 << 20, 'x'),
     `POST /channels/${usable('c')}/strokes HTTP/1.1\r\n${HEADERS}Content-Length: 30000000\r\n\r\n`),
   pipelined_history: () => pourSame(tcp, many(Buffer.from(`GET /channels/heavy/strokes HTTP/1.1\r\n${HEADERS}\r\n`), 200)),
-  pipelined_page: () => pourSame(tcp, many(Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), 200)),
+  pipelined_page: () => pourSame(tcp, many(Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'), 200)),
   /** Each answer closes its connection, so the next question comes on a new one. */
   status: () => Promise.all(Array.from({ length: count }, (_, i) => repeat(5, async () => {
     const raw = await tcp();
-    await raw?.write(`GET /${i % 2 ? 'status' : 'metrics'} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
+    await raw?.write(`GET /${i % 2 ? 'status' : 'metrics'} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
     await raw?.ended;
   }))),
 

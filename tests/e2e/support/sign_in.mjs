@@ -1,12 +1,20 @@
 // Clusters with `auth.sign_in`, invitations and links.
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { Cluster, inkmesh } from './cluster.mjs';
 import { PATIENCE_MS, run } from './process.mjs';
 import { requireTokens } from './tokens.mjs';
 
+/** The header with which a sign-on proxy proves itself. */
+export const PROXY_PROOF = { 'x-inkmesh-proxy-secret': 'a7'.repeat(32) };
+
+/** Puts that secret beside the keys in `folder`. */
+export const writeProxySecret = (folder) => writeFile(path.join(folder, 'proxy.secret'), `${Object.values(PROXY_PROOF)}\n`, { mode: 0o600 });
+
 /**
  * Starts nodes that sign people in. `cluster.issuer` signs other tokens, and `cluster.adminToken` has all rights.
  *
- * `userHeader`: also trust this header of proxies on this machine. `anonymous`: as in cluster.yaml. `prepare` runs before the nodes start.
+ * `userHeader`: also trust this header beside PROXY_PROOF. `anonymous`: as in cluster.yaml. `prepare` runs before the nodes start.
  */
 export function startWithSignIn({ nodes = 1, userHeader, anonymous, prepare, ...options } = {}) {
   return Cluster.start({
@@ -16,7 +24,7 @@ export function startWithSignIn({ nodes = 1, userHeader, anonymous, prepare, ...
       await requireTokens(cluster);
       cluster.settings.auth.sign_in = `{key: k1${userHeader ? `, user_header: ${userHeader}` : ''}}`;
       if (anonymous) cluster.settings.auth.anonymous = anonymous;
-      if (userHeader) cluster.settings.trusted_proxies = '[127.0.0.1]';
+      if (userHeader) await writeProxySecret(cluster.folder);
       await prepare?.(cluster);
     },
   });

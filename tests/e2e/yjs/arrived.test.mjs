@@ -62,7 +62,7 @@ it('publishes of a JSON client, also those over its rate', async () => {
 it('pipelined POSTs', async () => {
   const post = (op) => {
     const body = JSON.stringify({ client: 'ann', op, data: op });
-    return Buffer.from(`POST /channels/http/strokes HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    return Buffer.from(`POST /channels/http/strokes HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
   };
   await sendAndVanish(numbers.map(post));
   await allStrokesIn('http');

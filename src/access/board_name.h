@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/base64_url.h"
+#include "access/encoding.h"
 #include "base/percent_encoding.h"
 #include "inkmesh/types.h"
 
@@ -115,7 +115,7 @@ inline std::optional<Channel> channel_of_board(std::string_view text) {
       name.find_first_not_of(board::kPlain) == std::string::npos && name.rfind(board::kEncoded, 0) != 0;
   Channel channel(board::kPrefix);
   if (is_encrypted) channel += board::kEncrypted;
-  channel += is_plain ? name : std::string(board::kEncoded) + base64_url(name);
+  channel += is_plain ? name : std::string(board::kEncoded) + access::base64_url(name);
   return channel.size() <= kChannelBytesMax ? std::optional(std::move(channel)) : std::nullopt;
 }
 

@@ -1,4 +1,4 @@
-#include "base/board_name.h"
+#include "access/board_name.h"
 
 #include <gtest/gtest.h>
 

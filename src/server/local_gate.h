@@ -1,4 +1,5 @@
-// Decides who may list names on a cluster without `auth`, where the name of a drawing is its only protection.
+// Tells programs on the node's own machine from other machines, proxies and pages. That is all the protection of a cluster without an
+// `auth` key. With `auth: none`, it still protects the names of drawings.
 #pragma once
 
 #include <functional>
@@ -10,7 +11,7 @@
 namespace inkmesh::server {
 
 /// Where a request comes from.
-struct ListingCaller {
+struct RequestSource {
   bool is_at_admin_address = false;
   std::optional<IpAddress> peer = {};  ///< the other end of the TCP connection. Nothing: not known
   std::optional<IpAddress> own = {};   ///< this end
@@ -20,7 +21,10 @@ struct ListingCaller {
   std::function<std::string_view(const char*)> header = {};  ///< of the request; empty: it is missing
 };
 
-/// Why the caller gets no names, and what to do. Null: it gets them.
-const char* refusal_of_listing(const ListingCaller& caller);
+/// Why a cluster without an `auth` key does not serve the request, and what to do. Nothing: it does. `is_allowed_page`: by Pages.
+std::optional<HttpResponse> refusal_without_auth(const RequestSource& source, bool is_allowed_page);
+
+/// Why the caller gets no names on a cluster without tokens, and what to do. Null: it gets them.
+const char* refusal_of_listing(const RequestSource& source);
 
 }  // namespace inkmesh::server
