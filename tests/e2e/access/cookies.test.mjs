@@ -365,6 +365,44 @@ describe('pages in a browser that users share', () => {
     assert.equal(loads, 2);
   });
 
+  it('each user has her own cards on the start page, and her own opened files', async (t) => {
+    const { ann, bob, tab, logInAs, open, savedAsUser } = await share(t);
+    const showsCards = async (count) => {
+      await tab.goto(`${APP}/draw/boards?stay`);
+      await tab.locator(count > 0 ? '#own .card' : '#own .note:not(:empty)').first().waitFor();
+      assert.equal(await tab.locator('.card').count(), count);
+    };
+    await open();
+    await savedAsUser();
+    await showsCards(1);
+    await logInAs(bob);
+    await showsCards(0);
+
+    // The board's page never loads, so the file stays in the browser.
+    const elements = [shape('secret')];
+    const buffer = Buffer.from(JSON.stringify({ type: 'excalidraw', version: 2, elements }));
+    const isBoard = ({ searchParams }) => searchParams.has('board');
+    await tab.route(isBoard, (route) => route.fulfill({ contentType: 'text/html', body: '' }));
+    await tab.locator('#board-file').setInputFiles({ name: 'plan.excalidraw', mimeType: 'application/json', buffer });
+    await tab.waitForURL(isBoard);
+    const board = tab.url();
+    await tab.unroute(isBoard);
+    const shapes = () => tab.evaluate(() => globalThis.inkmesh.excalidraw.getSceneElements().length);
+    const openBoard = async () => {
+      await tab.goto(board);
+      await tab.waitForFunction(() => globalThis.inkmesh?.state.connection === 'live' && globalThis.inkmesh.excalidraw);
+      await saved(tab);
+    };
+    await logInAs(ann);
+    await showsCards(1);
+    await openBoard();
+    assert.equal(await shapes(), 0);
+    await logInAs(bob);
+    await showsCards(1);
+    await openBoard();
+    await until('the file is added', async () => (await shapes()) === 1);
+  });
+
   it("a board's unsent image waits for its user", async (t) => {
     const [ann, bob] = [logIn(), logIn({ name: 'Bob' })];
     const window = await BoardWindow.lean(browser, { ignoreHTTPSErrors: true });

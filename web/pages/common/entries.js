@@ -1,7 +1,9 @@
 // The boards, pads and texts that this browser has opened, in IndexedDB. Each person who signs in has databases of her own, so nobody
-// is shown another's entries. The parameter `user` selects them: her prefix, or '' for people who are not signed in.
+// is shown another's entries. The parameter `user` selects them: her prefix, or '' for people who are not signed in. Behind a
+// proxy that adds the token, each of its users has her own databases for ''.
 import { clear, createStore, del, delMany, get, getMany, promisifyRequest, set, setMany, values } from 'idb-keyval';
 import { belongsTo } from './address.js';
+import { proxyScope } from './proxy_user.js';
 import { currentPerson } from './session.js';
 
 /**
@@ -36,8 +38,16 @@ const stores = new Map();
 /** Thumbnails are apart from the entries, so that a list of thousands is read quickly. @param {string} user */
 function storesOf(user) {
   if (!stores.has(user)) {
-    const open = (/** @type {string} */ name, /** @type {string} */ store) =>
-      createStore(user ? `${name} ${user}` : name, store);
+    /** @param {string} name @param {string} store @returns {import('idb-keyval').UseStore} */
+    const open = (name, store) => {
+      /** @type {import('idb-keyval').UseStore | undefined} */
+      let opened;
+      return async (mode, use) => {
+        const scope = user || (await proxyScope());
+        opened ??= createStore(scope ? `${name} ${scope}` : name, store);
+        return opened(mode, use);
+      };
+    };
     stores.set(user, {
       entries: open('inkmesh-boards', 'entries'),
       thumbnails: open('inkmesh-thumbnails', 'thumbnails'),

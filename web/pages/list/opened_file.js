@@ -2,6 +2,7 @@
 import { createStore, del, get, set } from 'idb-keyval';
 import { channelOf } from '../common/address.js';
 import { identityOf } from '../common/identity.js';
+import { proxyScope } from '../common/proxy_user.js';
 import { currentPerson } from '../common/session.js';
 import { cleanTitle } from '../common/title.js';
 import { changeEntry } from '../common/entries.js';
@@ -21,14 +22,15 @@ export const titleOf = ({ name }) => cleanTitle(name.replace(/(\.(excalidraw|jso
 export async function leaveFile(file, { kind, name, token, stay }) {
   const bytes = await file.arrayBuffer(); // private windows of Safari cannot store a File
   const owner = identityOf({ link: token, owner: currentPerson()?.id });
-  await set(channelOf(name, false), { name: file.name, bytes, owner }, FILES);
+  await set(channelOf(name, false), { name: file.name, bytes, owner, scope: await proxyScope() }, FILES);
   await changeEntry({ kind, name }, () => ({ kind, name, token, stay, title: titleOf(file), addedAt: Date.now() }));
 }
 
 /** @param {string} channel @returns {Promise<{file: File, owner?: string} | undefined>} Never rejects. Files of 1.0.0 have no `owner`. */
 export async function waitingFile(channel) {
   const left = await (async () => get(channel, FILES))().catch(() => undefined); // without storage, no file can wait
-  return left && { file: new File([left.bytes], left.name), owner: left.owner };
+  if (!left || (left.scope ?? '') !== (await proxyScope())) return undefined;
+  return { file: new File([left.bytes], left.name), owner: left.owner };
 }
 
 /** @param {string} channel */

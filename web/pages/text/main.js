@@ -13,6 +13,7 @@ import { Credential } from '../common/credential.js';
 import { Frame } from '../frame/frame.js';
 import { identityOf } from '../common/identity.js';
 import { Popup } from '../common/popup.js';
+import { confirmUser, findUser, socketOf } from '../common/proxy_user.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
@@ -25,7 +26,6 @@ import { keepHistory } from './history.js';
 import { showNodes } from './nodes.js';
 import { OtherCopies, databaseOf, holdCopy } from './other_copies.js';
 import { showPeople } from './people.js';
-import { confirmUser, findUser, socketOf } from './proxy_user.js';
 import { Route } from './route.js';
 import { openCopy, watchSaving } from './saving.js';
 

@@ -1,7 +1,9 @@
 // The user of a page that has no token, because a proxy adds one. Only nodes know who that is: see client/owner.js.
-import { httpUrl } from '../../packages/client/node_list.js';
+import { httpUrl, webSocketUrl } from '../../packages/client/node_list.js';
 import { IndexedDbStorage } from '../../packages/client/storage.js';
-import { atMost } from '../common/at_most.js';
+import { homeAddress } from './address.js';
+import { atMost } from './at_most.js';
+import { recall, remember } from './memory.js';
 
 const OPEN_MS = 3_000; // after that, the page opens the last user's copy
 const ANSWER_MS = 12_000;
@@ -15,14 +17,23 @@ const memory = new IndexedDbStorage();
 /** @param {string | undefined} owner As the library names it. @returns {string | undefined} */
 const userIn = (owner) => (owner?.startsWith('suffix ') && owner !== ANONYMOUS ? owner : undefined);
 
+/** @returns {string | undefined} The first user of this browser, who keeps what it had stored before it knew any. */
+function firstUser() {
+  const { first } = recall('proxy');
+  const last = userIn(memory.lastOwner);
+  if (!first && last) remember('proxy', { first: last });
+  return first ?? last;
+}
+
 /** @param {string} url Of a node's WebSocket. @returns {Promise<string | undefined>} Undefined if there is no user. */
 async function askUser(url) {
   const address = httpUrl(url.replace(/\/yjs$/, '/ws'), `welcome?client=${NAME}`);
   const answer = await fetch(address, { cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS) });
-  if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
+  if (!answer.ok) throw new Error(`HTTP ${answer.status}`, { cause: answer.status });
   const suffix = (await answer.json()).client.slice(NAME.length);
   const owner = suffix ? `suffix ${suffix}` : undefined;
   memory.lastOwner = owner;
+  firstUser();
   return userIn(owner);
 }
 
@@ -43,6 +54,31 @@ export async function findUser(url) {
     return last;
   });
   return atMost(OPEN_MS, asked, last);
+}
+
+/** @type {Promise<string> | undefined} */
+let scope;
+
+/** @param {string} first */
+async function askScope(first) {
+  const last = userIn(memory.lastOwner);
+  const asked = askUser(webSocketUrl(homeAddress())).catch((error) => {
+    warn(error);
+    return [401, 403].includes(error.cause) ? undefined : last;
+  });
+  const user = await atMost(OPEN_MS, asked, last);
+  return user === first ? '' : (user ?? 'nobody');
+}
+
+/**
+ * Keeps apart the cards and opened files of a proxy's users. It stays the same while the page is open, and only a browser that has had
+ * such a user asks a node.
+ *
+ * @returns {Promise<string>} Empty for the first user, and without a proxy.
+ */
+export function proxyScope() {
+  const first = firstUser();
+  return (scope ??= first ? askScope(first) : Promise.resolve(''));
 }
 
 /**
