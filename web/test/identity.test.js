@@ -155,6 +155,20 @@ test('publishes of a closed tab are sent under its name; those of an open tab ar
   assert.ok(!locks.held.has('inkmesh.client.closed'));
 });
 
+test("a closed tab's publishes are read once, and its name is free again if that fails", async (t) => {
+  const locks = new FakeLocks();
+  const { storage, network, connect } = await leftovers('closed');
+  const load = t.mock.method(storage, 'load');
+  load.mock.mockImplementationOnce(() => Promise.reject(new Error('timeout')));
+  await assert.rejects(sendLeftovers({ storage, connect, locks }), /timeout/);
+  await settle();
+  const sent = sendLeftovers({ storage, connect, locks });
+  await settle();
+  acknowledge(network.last);
+  await sent;
+  assert.equal(load.mock.callCount(), 2);
+});
+
 test('repeated calls open no more connections while a publish waits for its acknowledgement', async () => {
   const { storage, network, connect } = await leftovers('closed');
   const calls = [1, 2, 3].map(() => sendLeftovers({ storage, connect, locks: null }));

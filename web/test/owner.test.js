@@ -1,10 +1,13 @@
 // Waiting publishes belong to the person who made them.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Editor, sendLeftovers } from '../packages/client/inkmesh.js';
+import { Editor, open, sendLeftovers } from '../packages/client/inkmesh.js';
 import { claimName } from '../packages/client/identity.js';
-import { URLS, createClient } from './support/client_fixture.mjs';
-import { settle } from './support/fake_clock.mjs';
+import { IndexedDbStorage } from '../packages/client/storage.js';
+import { URLS, createClient, stroke } from './support/client_fixture.mjs';
+import { FakeBrowser } from './support/fake_indexed_db.mjs';
+import { FakeClock, settle } from './support/fake_clock.mjs';
+import { FakeNetwork } from './support/fake_socket.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';
 
 const CHANNEL = 'drawing_a';
@@ -218,4 +221,47 @@ test('a stroke that has arrived while another user was there waits no longer aft
   page.network.last.take({ type: 'ack', id: page.network.last.of('publish')[0].id, channel: CHANNEL, ...number });
   await settle();
   assert.deepEqual([page.shown(), page.editor.strokes.length], [[], 1]);
+});
+
+test("without a connection, the next user sees a shape where it was before the last one's move", async () => {
+  const { client } = await browser().load({ token: ANN });
+  const editor = new Editor(client, CHANNEL, { copy: { cursor: { 'ws1~a': 1 }, strokes: [stroke('ws1~a', 1)] } });
+  editor.replace(editor.strokes[0], 'moved');
+  assert.deepEqual(editor.strokes, []);
+  client.setToken(BOB);
+  await settle();
+  assert.deepEqual([editor.strokes.map(({ data }) => data), editor.waiting], [[{ n: 1 }], []]);
+});
+
+test('the browser keeps no name of its last user', async (t) => {
+  const kept = new Map();
+  globalThis.localStorage = { getItem: (key) => kept.get(key), setItem: (key, value) => kept.set(key, value) };
+  t.after(() => delete globalThis.localStorage);
+  const storage = new MemoryStorage();
+  const _memory = new IndexedDbStorage('carol@example.org');
+  await createClient({ storage, _memory, token: tokenOf({ sub: 'carol@example.org' }) });
+  assert.equal(kept.size, 1);
+  assert.doesNotMatch([...kept].join(), /carol/);
+});
+
+test("where a proxy adds the token, a drawing's copy is shown only to the user who has read it", async () => {
+  new FakeBrowser().install();
+  const visit = async (suffix) => {
+    const [network, clock] = [Object.assign(new FakeNetwork(), { suffix }), new FakeClock()];
+    const editor = await open(CHANNEL, { urls: URLS, WebSocket: network.WebSocket, clock, fetch: assert.fail });
+    await settle();
+    return { editor, socket: network.last };
+  };
+  const { editor, socket } = await visit('annsuffix');
+  const { id } = socket.of('subscribe')[0];
+  socket.take({ type: 'subscribed', id, channel: CHANNEL, mode: 'full', cursor: {} });
+  socket.take({ type: 'stroke', channel: CHANNEL, ...stroke('ws1~aaaaaaaa', 1) });
+  await settle();
+  editor.client.close();
+  for (const [suffix, count] of [['annsuffix', 1], ['bobsuffix', 0]]) {
+    await settle();
+    const next = (await visit(suffix)).editor;
+    next.client.close();
+    assert.equal(next.strokes.length, count, suffix);
+  } // prettier-ignore
 });

@@ -22,38 +22,44 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
     sender?.close();
   };
   const ends = [page?.on('state', ({ phase }) => phase === 'stopped' && end()), page?.on('_token', end)];
-  for (const client of await storage.clients()) {
-    if (isOver || page?.state.phase === 'stopped') break;
-    const release = await claimName(client, locks);
-    const left = release ? storage : partOf(storage, ({ isParked }) => isParked, { isParked: true });
-    if (!(await left.load(client)).length) {
-      release?.();
-      continue;
-    }
-    // On encrypted boards, nodes must not read the names of people.
-    sender = new InkmeshClient({
-      ...connect,
-      client,
-      storage: left,
-      _memory: storage,
-      name: undefined,
-      color: undefined,
-    });
-    if (page) page._leftovers = sender;
-    if (isOver) sender.close();
-    await sender.ready;
-    for (; sender.state.waiting > 0 && !/refused|stopped/.test(sender.state.phase); await sender.once('state'))
+  try {
+    for (const client of await storage.clients()) {
+      if (isOver || page?.state.phase === 'stopped') break;
+      if (client === page?._name) continue;
+      const release = await claimName(client, locks);
+      const left = release ? storage : partOf(storage, ({ isParked }) => isParked, { isParked: true });
+      try {
+        const entries = await left.load(client);
+        if (!entries.length) continue;
+        // On encrypted boards, nodes must not read the names of people.
+        sender = new InkmeshClient({
+          ...connect,
+          client,
+          storage: left,
+          _memory: storage,
+          _loaded: entries,
+          name: undefined,
+          color: undefined,
+        });
+        if (page) page._leftovers = sender;
+        if (isOver) sender.close();
+        await sender.ready;
+        for (; sender.state.waiting > 0 && !/refused|stopped/.test(sender.state.phase); await sender.once('state'))
+          page?._changed();
+        sender.close();
+      } finally {
+        release?.();
+      }
       page?._changed();
-    sender.close();
-    release?.();
-    page?._changed();
+    }
+  } finally {
+    for (const off of ends) off?.();
   }
-  for (const off of ends) off?.();
 }
 
 /**
  * @param {import('./storage.js').Storage} storage
- * @param {(entry: import('./outbox.js').Entry) => any} isWanted
+ * @param {(entry: import('./outbox_entry.js').Entry) => any} isWanted
  * @param {object} [marks] What its publishes keep.
  * @returns {import('./storage.js').Storage} With only some of its publishes.
  */

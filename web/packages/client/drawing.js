@@ -49,6 +49,9 @@ const UNPROVEN_LEAD_US = 120e6;
 /** @returns {string} A name for a shape whose first version has it in its `removes`, too. */
 export const newShape = () => randomClient() + VERSION;
 
+/** @param {import('./number_ranges.js').Removes} [removes] @returns {string | undefined} The shape, if they are those of a version. */
+export const shapeIn = (removes) => Object.keys(removes ?? {}).find((name) => name.endsWith(VERSION));
+
 /**
  * The name that the versions of a shape share. Most first versions do not have it in their `removes`, so the name is made of the
  * client and op: they are known before the number is. Nodes accept only names in the form of an origin.
@@ -57,7 +60,8 @@ export const newShape = () => randomClient() + VERSION;
  * @returns {string}
  */
 export function shapeOf({ client = '', op, removes }) {
-  for (const name in removes) if (name.endsWith(VERSION)) return name;
+  const name = shapeIn(removes);
+  if (name) return name;
   let hash = 0;
   for (const character of client) hash = (131 * hash + character.charCodeAt(0)) % 1e9; // 131 is above all codes
   return `${op}-${hash}${VERSION}`;

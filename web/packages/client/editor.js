@@ -1,11 +1,9 @@
-import { Drawing, VERSION, addNumbers, newShape, shapeOf } from './drawing.js';
+import { Drawing, addNumbers, newShape, shapeIn, shapeOf } from './drawing.js';
 import { Emitter } from './emitter.js';
 import { InkmeshError } from './errors.js';
 import { splitRemoves } from './number_ranges.js';
 
 const STEPS_MAX = 200;
-
-const isVersion = (stroke) => Object.keys(stroke?.removes ?? {}).some((name) => name.endsWith(VERSION));
 
 /**
  * @template [T=any]
@@ -30,6 +28,7 @@ const isVersion = (stroke) => Object.keys(stroke?.removes ?? {}).some((name) => 
  * @typedef {object} DrawingCopy
  * @property {Record<string, number>} cursor
  * @property {import('./drawing.js').Stroke[]} strokes
+ * @property {string} [owner] For open(): who has read it.
  */
 
 /**
@@ -65,6 +64,8 @@ export class Editor extends Emitter {
   #waiting = new Map();
   /** Of waiting strokes, because the client's name changes with its person. @type {WeakMap<object, string>} */
   #shapes = new WeakMap();
+  /** Of waiting versions: the stored ones that they or their waiting predecessors remove. @type {WeakMap<object, readonly object[]>} */
+  #hidden = new WeakMap();
   #drawing = new Drawing();
   /** @type {Step[]} */
   #redo = [];
@@ -270,7 +271,8 @@ export class Editor extends Emitter {
       const successor = replaced.get(shape);
       for (const stroke of new Set([...this.#drawing.versions(shape), latest])) {
         const { origin, seq } = stroke.ack ?? stroke;
-        if (origin) addNumbers(successor?.numbers ?? removes, { [origin]: [[seq, seq]] });
+        if (origin && !this.#hidden.get(latest)?.includes(stroke))
+          addNumbers(successor?.numbers ?? removes, { [origin]: [[seq, seq]] });
         if (!this.#isOwn(stroke)) continue;
         old.push(stroke.op);
         if (successor) successor.op = stroke.op;
@@ -285,8 +287,11 @@ export class Editor extends Emitter {
       const { numbers, op } = replaced.get(shape) ?? {};
       return this.#publish({ data, removes: shape && { ...splitRemoves(numbers)[0], [shape]: [[1, 1]] } }, op);
     });
-    for (const stroke of undo.erase) undo.draw.push({ shape: this.#shapeOf(stroke) });
-    this.#inAll((editor) => editor.#addToDrawing(undo.erase.map((stroke) => ({ removes: stroke.removes }))));
+    for (const stroke of undo.erase) {
+      const shape = this.#shapeOf(stroke);
+      undo.draw.push({ shape });
+      this.#hidden.set(stroke, this.#drawing.versions(shape));
+    }
     return undo;
   }
 
@@ -370,18 +375,20 @@ export class Editor extends Emitter {
     this.emit('arrived', drawn);
   }
 
-  /** @param {import('./outbox.js').Entry} publish */
-  #acked({ op, cancelled }, { origin, seq, removed }) {
+  /** @param {import('./outbox_entry.js').Entry} publish */
+  #acked({ op, removes, cancelled }, { origin, seq, removed }) {
     // The client removes a stroke that is cancelled or replaced.
     if (cancelled && !removed) this.#addToDrawing([{ removes: { [origin]: [[seq, seq]] } }]);
     const stroke = this.#waiting.get(op);
+    // Until now, a version has only hidden what it replaces.
+    if (removes && (stroke || cancelled)) this.#addToDrawing([{ removes }]);
     // Its stroke may have arrived while another person used the client.
     if (removed || this.subscription._cursor?.[origin] >= seq) this.#endWaiting(op);
     else if (stroke) stroke.ack = { origin, seq };
     this.#report();
   }
 
-  /** @param {import('./outbox.js').Entry & {_newOp?: number}} publish */
+  /** @param {import('./outbox_entry.js').Entry & {_newOp?: number}} publish */
   #refused(publish, error) {
     const { op, data, removes, replace, cancelled } = publish;
     const stroke = this.#waiting.get(op);
@@ -457,7 +464,7 @@ export class Editor extends Emitter {
 
   #removeUnacknowledged() {
     // A version hides its predecessors only while it waits, so they are back at once if it is parked.
-    const removals = this.#unacknowledged.filter(({ op }) => !isVersion(this.#waiting.get(op)));
+    const removals = this.#unacknowledged.filter(({ op }) => !shapeIn(this.#waiting.get(op)?.removes));
     this.#addToDrawing(removals.map(({ removes }) => ({ removes })));
   }
 }

@@ -1,5 +1,6 @@
 import { IndexedDbStorage } from './storage.js';
 import { isName } from './errors.js';
+import { pseudonymOf } from './pseudonym.js';
 
 const SESSION_KEY = 'inkmesh.client';
 const CLAIM_MS = 100; // after a reload, the old page may hold its lock for a moment: then it is tried again
@@ -60,8 +61,7 @@ export async function claimIdentity(
   user = '',
   waiting = [],
 ) {
-  // A hash, because `user` may name a person or a drawing that the browser must forget. Two users can share a client name.
-  const key = SESSION_KEY + ([...user].reduce((hash, letter) => (31 * hash + letter.codePointAt(0)) | 0, 0) || '');
+  const key = SESSION_KEY + pseudonymOf(user);
   // In the storage of release 1.0.0, the work of all users of a tab waits under one name.
   let client = locks && (session?.getItem(key) ?? session?.getItem(SESSION_KEY));
   let release;

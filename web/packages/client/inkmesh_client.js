@@ -22,7 +22,7 @@ const NO_ANSWER = 'no answer: check address, proxies, `origins`, connect-src';
 const HTTP_MS = 30_000; // time limit for an answer, and for each next part of it
 
 /**
- * @typedef {import('./outbox.js').Entry} Publish
+ * @typedef {import('./outbox_entry.js').Entry} Publish
  * @typedef {object} ClientEvents
  * @property {[state: InkmeshClient['state']]} state
  * @property {[isOffline: boolean, reason?: string]} offline
@@ -133,7 +133,7 @@ export class InkmeshClient extends Emitter {
     this._fallback = new Fallback(this, fallback !== false && socketOverHttp(WebSocket, { fetch, clock }, fallback));
     /** @internal */
     this._token = new TokenSource(token, this);
-    const { _owner: owner, _memory: memory = storage } = /** @type {any} */ (internal);
+    const { _owner: owner, _memory: memory = storage, _loaded: loaded } = /** @type {any} */ (internal);
     /** @internal Our pages know the person, and name her in the option `_owner`. */
     this._owner = new Owner(this, owner, memory);
     /** @internal */
@@ -143,7 +143,7 @@ export class InkmeshClient extends Emitter {
       else this.#findReason();
     });
     /** Resolves when the waiting publishes of an earlier page with this client name are loaded. @type {Promise<void>} */
-    this.ready = this._outbox.load();
+    this.ready = this._outbox.load(loaded);
     this.connect();
   }
 

@@ -55,9 +55,14 @@ export async function open(channel, { user, layer, ...options } = {}) {
   // With a token, another person may be next at this browser, or even in this page.
   let isFirstPerson = true;
   inkmesh.on('_switched', (isOther) => (isFirstPerson &&= !isOther));
-  const isOwn = () => (user ? isFirstPerson : !inkmesh._token._given);
+  const isOwn = () => isFirstPerson && (user || !inkmesh._token._given);
   const mayKeepCopy = storage && isOwn();
-  const copy = mayKeepCopy && (await storage.copy(channel).catch(() => {}));
+  let copy = mayKeepCopy && (await storage.copy(channel).catch(() => {}));
+  // A proxy may add a token, and then only nodes know the person.
+  if (!user && copy?.owner) {
+    await inkmesh._owner.suppose(copy.owner);
+    if (copy.owner !== inkmesh._owner.id) copy = undefined;
+  }
   await inkmesh.ready;
   // The copy listens before the editor: what that emits may make the application close the client.
   const _listenFirst = (subscription) => mayKeepCopy && keepCopy(subscription, inkmesh, storage, isOwn, copy);
@@ -96,7 +101,7 @@ function keepCopy(subscription, client, storage, isOwn, copy) {
   const drawing = new Drawing(); // unlike the editor's, it has only what nodes have confirmed
   const save = (isOver) => {
     renewal.clear();
-    const text = JSON.stringify({ cursor: subscription.cursor, strokes: drawing.content });
+    const text = JSON.stringify({ cursor: subscription.cursor, strokes: drawing.content, owner: client._owner.id });
     const kept = !isOver && isOwn() && text.length <= COPY_LENGTH_MAX ? text : undefined;
     storage.keepCopy(subscription.channel, kept).catch((error) => client.emit('copy_failed', error));
   };

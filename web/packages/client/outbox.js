@@ -1,7 +1,10 @@
 import { Alarm } from './clock.js';
 import { InkmeshError, checkChannel, checkSize, isTemporary } from './errors.js';
-import { NumberRanges, REMOVES_BYTES_MAX } from './number_ranges.js';
+import { REMOVES_BYTES_MAX } from './number_ranges.js';
+import { isUnwanted, recordOf, viewOf } from './outbox_entry.js';
 import { OutboxKeeper } from './outbox_keeper.js';
+import { OutboxParking } from './outbox_parking.js';
+import { OutboxVersions, isSpare, joinRemoves, link, numberOf } from './outbox_versions.js';
 
 const OUTSTANDING_MAX = 64;
 const TRANSIT_MS_MAX = 16_000; // on the slowest line. More publishes would delay everything else there
@@ -29,38 +32,8 @@ const LEAVE_AFTER_MS_MAX = 60_000;
  *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
  * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
  *
- * @typedef {object} Entry
- * @property {number} op
- * @property {string} channel
- * @property {unknown} [data]
- * @property {import('./number_ranges.js').Removes} [removes] Has `data`, `removes` or both.
- * @property {boolean} [replace] The protocol's field.
- * @property {boolean} [cancelled] The stroke is removed as soon as its number is known. Events also say so of a replaced version.
- * @property {number} [chain] The versions of a shape that replaced each other while they waited have the op of the first.
- * @property {boolean} [lacksNumber] In the storage: `removes` does not name its predecessor yet, so it can still be changed.
- * @property {number} [after] It is held until the publish with this op has ended.
- * @property {string} [owner] See Owner.
- * @property {boolean} [isParked] Its tab does not send it now, so any other tab of its owner may.
- * @property {string} [client] The client's name, as nodes have made it.
- *
- * @typedef {object} Progress
- * @property {number} bytes
- * @property {number} sent How many attempts may have stored it.
- * @property {number} addedAt
- * @property {number} dueAt
- * @property {number} [drops] It is held until the storage has forgotten so many dropped publishes.
- * @property {number} [limit] The drawing's size limit, if that has delayed it.
- * @property {boolean} [isGuess] Its owner is.
- * @property {boolean} [isLoaded] An earlier page has made it.
- * @property {Waiting} [previous] The version that it replaces, while that waits.
- * @property {Waiting} [next] The version that replaces it.
- * @property {{origin: string, seq: number, node: string, isRemoved?: boolean}[]} copies Its known numbers, and who has told each.
- *     `isRemoved`: another publish removes it.
- * @property {Promise<object>} acked
- * @property {Function} resolve
- * @property {Function} refuse
- *
- * @typedef {Entry & Progress} Waiting
+ * @typedef {import('./outbox_entry.js').Entry} Entry
+ * @typedef {import('./outbox_entry.js').Waiting} Waiting
  */
 export class Outbox {
   /** The error code for which a node delayed a publish. Undefined after the next acknowledgement. @type {string | undefined} */
@@ -70,10 +43,9 @@ export class Outbox {
   #alarm;
   #inkmesh;
   #keeper;
-  /** Of the present owner, by op. @type {Map<number, Waiting>} */
-  #entries = new Map();
-  /** Of other owners. @type {Waiting[]} */
-  #parked = [];
+  #parking;
+  #store = (/** @type {Waiting} */ entry) => void this.#keeper.store(recordOf(entry));
+  #versions = new OutboxVersions(this.#store, (channel, removal) => this.add(channel, removal));
   /**
    * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
    *
@@ -97,8 +69,9 @@ export class Outbox {
       this.#leaveAfterMs = Math.min(2 * this.#leaveAfterMs, LEAVE_AFTER_MS_MAX);
       inkmesh._connection.leave();
     });
+    this.#parking = new OutboxParking(inkmesh, this.#store);
     this.#keeper = new OutboxKeeper(inkmesh, () => this.load());
-    inkmesh._storage?.onLost?.(() => this.#keeper.restore(this.#all.map(recordOf)));
+    inkmesh._storage?.onLost?.(() => this.#keeper.restore(this.#parking.all.map(recordOf)));
     this.#nextOp = Math.floor(1_000 * clock.now()) + 1;
   }
 
@@ -121,23 +94,23 @@ export class Outbox {
     return [...this.#full.values()].map(({ channel, limit }) => ({ channel, limit }));
   }
 
-  get #all() {
-    return [...this.#parked, ...this.#entries.values()].sort((a, b) => a.op - b.op);
+  get #entries() {
+    return this.#parking.present;
   }
 
-  /** Loads the publishes that an earlier page with this client name left. */
-  async load() {
-    const stored = await this.#keeper.load();
+  /** Loads the publishes that an earlier page with this client name left. @param {Entry[]} [loaded] If the caller has just read them. */
+  async load(loaded) {
+    const stored = await (loaded ?? this.#keeper.load());
     const lastOwner = stored.at(-1)?.owner;
     if (lastOwner) await this.#inkmesh._owner.suppose(lastOwner);
-    const known = new Set(this.#all.map(({ op }) => op));
+    const known = new Set(this.#parking.all.map(({ op }) => op));
     /** @type {Map<number, Waiting>} By chain. */
     const last = new Map();
     for (const record of stored.filter(({ op }) => !known.has(op)).sort((a, b) => a.op - b.op)) {
       const entry = this.#waitingOf({ ...record, isLoaded: true }, 1); // it may have been sent
       link(last.get(entry.chain), entry);
       last.set(entry.chain ?? entry.op, entry);
-      this.#parked.push(entry);
+      this.#parking.parked.push(entry);
     }
     this.sort();
   }
@@ -149,29 +122,10 @@ export class Outbox {
    */
   sort(isOther) {
     const inkmesh = this.#inkmesh;
-    const { _owner: owner } = inkmesh;
-    const [all, before] = [this.#all, this.#entries];
-    this.#entries = new Map();
-    this.#parked = [];
-    for (const entry of all) {
-      if (!entry.isGuess && !owner.has(entry)) {
-        this.#park(entry);
-        continue;
-      }
-      this.#entries.set(entry.op, entry);
-      if (entry.previous && !this.#entries.has(entry.previous.op)) {
-        entry.previous.next = undefined; // another person's
-        entry.previous = entry.chain = undefined;
-      }
-      if (entry.client?.length > inkmesh.client.length && !inkmesh.state.node) inkmesh.client = entry.client;
-      const isAdopted = entry.owner === undefined && owner.id && !owner.isGuess && inkmesh.state.node;
-      const isStamped = entry.isGuess || isAdopted;
-      if (isStamped || entry.isParked)
-        this.#store(Object.assign(entry, isStamped && owner.stamp, { isParked: undefined }));
-    }
-    const hasParked = this.#parked.some(({ op }) => before.has(op));
+    const { size } = this;
+    const hasParked = this.#parking.sort();
     if (hasParked) this.#full.clear();
-    if (isOther || hasParked || this.#entries.size > before.size) inkmesh.emit('_switched', isOther, hasParked);
+    if (isOther || hasParked || this.size > size) inkmesh.emit('_switched', isOther, hasParked);
     inkmesh._changed();
     this.pump();
   }
@@ -200,7 +154,7 @@ export class Outbox {
       // Over HTTP, such outdated versions would delay the last ones.
       const keepsTurn = !previous.previous && this.#node && !this.#inkmesh._fallback.isOn;
       if (isSpare(previous) && !keepsTurn) this.#drop(previous);
-      else this.#removeCopies(previous);
+      else this.#versions.removeCopies(previous);
       this.#inkmesh.emit('_replaced', replaced);
     }
     this.#inkmesh._changed();
@@ -220,7 +174,7 @@ export class Outbox {
     if (!entry) return false;
     entry.cancelled = true;
     this.#store(entry); // also before it is dropped: a page that ends now may keep it in the storage
-    if (entry.sent) this.#removeCopies(entry);
+    if (entry.sent) this.#versions.removeCopies(entry);
     else this.#drop(entry);
     this.pump();
     return true;
@@ -260,7 +214,7 @@ export class Outbox {
     for (const { client, op, origin, seq } of strokes) {
       const entry = client === this.#inkmesh.client && this.#entries.get(op);
       if (entry?.channel !== channel || !entry.sent) continue;
-      this.#numbered(entry, origin, seq);
+      this.#versions.numbered(entry, { origin, seq, node: this.#node });
       isAnyOwn = true;
     }
     if (isAnyOwn) this.pump();
@@ -277,7 +231,7 @@ export class Outbox {
     this.#node = node;
     this.#pausedUntil = 0;
     this.#unauthorized = undefined;
-    for (const entry of this.#all) entry.dueAt = 0;
+    for (const entry of this.#parking.all) entry.dueAt = 0;
     for (const [channel, { previous }] of this.#full) if (previous) this.#full.delete(channel); // this node may lack that version
     this.sort();
   }
@@ -293,7 +247,7 @@ export class Outbox {
   /** Nodes refuse the client's token. The publishes stay, but nobody should wait for them. Returns the error. */
   unauthorized(error) {
     this.#unauthorized = error;
-    for (const { refuse } of this.#all) refuse(error);
+    for (const { refuse } of this.#parking.all) refuse(error);
     return error;
   }
 
@@ -355,7 +309,7 @@ export class Outbox {
       this.#leaveAfterMs = LEAVE_AFTER_MS;
       this.#leaving.clear();
       // Before the entry is removed: if the page ends in between, the entry is sent again.
-      if (!removed) this.#numbered(entry, origin, seq);
+      if (!removed) this.#versions.numbered(entry, { origin, seq, node: this.#node });
       this.#acknowledge(entry, answer);
     } else if (isTemporary(code)) {
       this.#delay(entry, answer);
@@ -363,7 +317,8 @@ export class Outbox {
       this.#acknowledge(entry, { channel, removed: true }); // an earlier page has sent it with a number that the storage never got
     } else if (code === 'forbidden' && entry.isLoaded && !this.#inkmesh._isOpen(channel)) {
       // An earlier page has left it for another drawing, which this page's token need not allow.
-      for (const other of this.#entries.values()) if (other.channel === channel && other.isLoaded) this.#park(other);
+      for (const other of this.#entries.values())
+        if (other.channel === channel && other.isLoaded) this.#parking.park(other);
       this.#inkmesh._changed();
     } else {
       const error = new InkmeshError(code, answer.message);
@@ -399,57 +354,15 @@ export class Outbox {
     this.#inkmesh._changed();
   }
 
-  // ---- versions -----------------------------------------------------------------------------------------------------
-
-  /** The node has stored a publish. After a failover, it can have a second number. */
-  #numbered(entry, origin, seq) {
-    const node = this.#node;
-    const known = entry.copies.find((copy) => copy.origin === origin && copy.seq === seq);
-    if (known?.node !== node) entry.copies.push({ origin, seq, node, isRemoved: known?.isRemoved });
-    if (!known) this.#removeCopies(entry);
-  }
-
-  /** Removes what nodes have stored of a publish that is not wanted: by its successor, or else after it. */
-  #removeCopies(entry) {
-    const { next } = entry;
-    for (const copy of isUnwanted(entry) ? entry.copies : []) {
-      if (copy.isRemoved) continue;
-      copy.isRemoved = true;
-      const removes = numberOf(copy);
-      if (new NumberRanges(next?.removes).has(copy) || this.#amend(next, removes)) continue;
-      this.add(entry.channel, { removes, after: next?.op });
-    }
-  }
-
-  /** Adds to what a publish removes. Returns false if it is too late: a repeated publish must be the same. */
-  #amend(entry, removes) {
-    if (!entry || entry.sent > (entry.lacksNumber ? 1 : 0)) return false;
-    entry.removes = joinRemoves(entry.removes, removes);
-    this.#store(entry);
-    return true;
-  }
-
-  /** Takes out a publish that no node has stored. Its successor takes over its work. Without one, its predecessor is wanted again. */
-  #skip(entry) {
-    const { previous, next } = entry;
-    if (next) next.previous = previous;
-    if (next) this.#amend(next, entry.removes);
-    if (previous) previous.next = next;
-    this.#remove(entry);
-    if (!previous || next) return;
-    for (const copy of previous.copies) copy.isRemoved = false;
-    this.#removeCopies(previous);
-  }
-
   #drop(entry) {
-    this.#skip(entry);
+    this.#versions.skip(entry, () => this.#remove(entry));
     this.#keeper.drop();
     if (entry.next) entry.next.drops = this.#keeper.drops.begun;
     entry.resolve({ channel: entry.channel, op: entry.op, removed: true });
   }
 
   #refuse(entry, error) {
-    this.#skip(entry);
+    this.#versions.skip(entry, () => this.#remove(entry));
     entry.refuse(error);
     this.#inkmesh.emit('refused', viewOf(entry), error);
   }
@@ -467,68 +380,10 @@ export class Outbox {
     return kept;
   }
 
-  /** From now on, it is as if the next page had loaded it: another tab may send it. */
-  #park(entry) {
-    this.#entries.delete(entry.op);
-    this.#parked.push(entry);
-    if (entry.isParked) return;
-    entry.isParked = true;
-    entry.lacksNumber ||= !entry.sent && Boolean(entry.previous);
-    entry.sent ||= 1;
-    this.#store(entry);
-  }
-
-  #store(entry) {
-    void this.#keeper.store(recordOf(entry));
-  }
-
   #remove({ op, channel }) {
     if (this.#full.get(channel)?.op === op) this.#full.delete(channel);
     this.#entries.delete(op);
     this.#keeper.end(op);
     this.#inkmesh._changed();
   }
-}
-
-/** @param {Waiting | undefined} previous @param {Waiting} next */
-function link(previous, next) {
-  if (!previous) return;
-  previous.next = next;
-  next.previous = previous;
-  next.chain = previous.chain ?? previous.op;
-}
-
-const isUnwanted = ({ cancelled, next }) => cancelled || (next && true);
-
-/** A replaced version that no node has. While the owner of its successor is a guess, it may be another person's last one. */
-const isSpare = ({ sent, isGuess, next }) => !sent && next && (isGuess || !next.isGuess);
-
-/** All that several `removes` name. Undefined if that is nothing. */
-function joinRemoves(...parts) {
-  const numbers = new NumberRanges();
-  for (const part of parts) numbers.add(part);
-  return Object.keys(numbers.all).length ? numbers.all : undefined;
-}
-
-const numberOf = ({ origin, seq }) => ({ [origin]: [[seq, seq]] });
-
-/** @param {Waiting} entry @returns {Entry} For applications. */
-function viewOf(entry) {
-  const { op, channel, data, removes, replace } = entry;
-  return { op, channel, data, removes, replace, cancelled: isUnwanted(entry) };
-}
-
-/** @param {Waiting} entry @returns {Entry} For the storage. */
-function recordOf(entry) {
-  const { cancelled, chain, previous, after, owner, isParked, client } = entry;
-  return {
-    ...viewOf(entry),
-    cancelled,
-    chain,
-    lacksNumber: previous && !previous.copies.length,
-    after,
-    owner,
-    isParked,
-    client,
-  };
 }

@@ -4,7 +4,7 @@ const FORGET_MS = 1_000; // the storage forgets acknowledged publishes together
 const KEEP_MS = 5_000; // after a failure of the storage, it gets what it lacks again
 const DROP_MS = 350; // the longest wait for a storage that does not answer
 
-/** @typedef {import('./outbox.js').Entry} Entry */
+/** @typedef {import('./outbox_entry.js').Entry} Entry */
 
 /** Keeps a copy of the outbox in the client's storage, for the next page. */
 export class OutboxKeeper {

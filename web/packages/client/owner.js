@@ -1,4 +1,6 @@
+import { readClaims } from './claims.js';
 import { Alarm } from './clock.js';
+import { pseudonymOf } from './pseudonym.js';
 
 const PATIENCE_MS = 1_000; // how long a new page waits to learn its person before it shows the publishes of the last one
 
@@ -44,7 +46,7 @@ export class Owner {
     };
   }
 
-  /** @param {import('./outbox.js').Entry} entry Without `owner`, its `client` may have the suffix of its owner. */
+  /** @param {import('./outbox_entry.js').Entry} entry Without `owner`, its `client` may have the suffix of its owner. */
   has({ owner, client }) {
     const { _name: name, _connection: connection } = this.#inkmesh;
     const welcomed = connection.welcome?.client;
@@ -125,14 +127,9 @@ export class Owner {
 
   /** @param {string | undefined} token @returns {string | undefined} Undefined if it is neither a user's nor a link. */
   #byToken(token) {
-    try {
-      const claims = token.split('.')[1].replaceAll('-', '+').replaceAll('_', '/');
-      const { sub, jti, iat, inkmesh_by: maker } = JSON.parse(decodeURIComponent(escape(atob(claims))));
-      // A reset keeps a link's `jti`. A function gives a new token for the same visitor each time.
-      const isLink = maker && typeof this.#inkmesh._token._given !== 'function';
-      return sub ? `user ${sub}` : isLink ? `link ${jti} ${iat}` : undefined;
-    } catch {
-      return undefined; // there is none, or nodes will say what is wrong with it
-    }
+    const { sub, jti, iat, inkmesh_by: maker } = readClaims(token);
+    // A reset keeps a link's `jti`. A function gives a new token for the same visitor each time.
+    const isLink = maker && typeof this.#inkmesh._token._given !== 'function';
+    return sub ? `user ${pseudonymOf(sub)}` : isLink ? `link ${jti} ${iat}` : undefined;
   }
 }

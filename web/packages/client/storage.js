@@ -1,7 +1,9 @@
+import { pseudonymOf } from './pseudonym.js';
+
 /**
  * Stores what a page leaves behind: unacknowledged publishes, and copies of drawings.
  *
- * @typedef {import('./outbox.js').Entry} Entry
+ * @typedef {import('./outbox_entry.js').Entry} Entry
  * @typedef {object} Storage
  * @property {(client: string) => Promise<Entry[]>} load The unacknowledged publishes of a client.
  * @property {(client: string, entry: Entry) => Promise<void>} put Replaces an entry with the same op.
@@ -45,7 +47,7 @@ export class IndexedDbStorage {
   /** See Owner. It must be known before the database answers. @type {string | undefined} */
   get lastOwner() {
     try {
-      return localStorage.getItem(OWNER_KEY + this.#user) || undefined;
+      return localStorage.getItem(OWNER_KEY + pseudonymOf(this.#user)) || undefined;
     } catch {
       return undefined; // forbidden: then only the tab's waiting publishes tell
     }
@@ -53,8 +55,8 @@ export class IndexedDbStorage {
 
   set lastOwner(id) {
     try {
-      if (id) localStorage.setItem(OWNER_KEY + this.#user, id);
-      else localStorage.removeItem(OWNER_KEY + this.#user);
+      if (id) localStorage.setItem(OWNER_KEY + pseudonymOf(this.#user), id);
+      else localStorage.removeItem(OWNER_KEY + pseudonymOf(this.#user));
     } catch {
       // as above
     }

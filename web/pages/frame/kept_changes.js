@@ -14,7 +14,7 @@ import { homeAddress, readAddress } from '../common/address.js';
  * @property {string} [heir] The owner of publishes that release 1.0.0 has stored.
  * @property {import('../../packages/encrypted/index.js').EncryptedLayer} [layer]
  *
- * @typedef {{client: string, owner: string, entries: import('../../packages/client/outbox.js').Entry[]}} Outbox With the data decrypted.
+ * @typedef {{client: string, owner: string, entries: import('../../packages/client/outbox_entry.js').Entry[]}} Outbox With the data decrypted.
  */
 
 const outside = () => ({ WebSocket, fetch: fetch.bind(globalThis) });

@@ -1,0 +1,16 @@
+/**
+ * The content of a token, for the page only: nodes check it.
+ *
+ * @param {string | undefined} token
+ * @returns {{sub?: string, name?: string, color?: string, exp?: number, iat?: number, jti?: string, inkmesh_by?: string,
+ *     channels?: Record<string, string>, rooms?: Record<string, string>}}
+ */
+export function readClaims(token) {
+  try {
+    const base64 = token.split('.')[1].replaceAll('-', '+').replaceAll('_', '/');
+    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+    return JSON.parse(new TextDecoder().decode(bytes)) ?? {};
+  } catch {
+    return {}; // there is none, or nodes will refuse it
+  }
+}

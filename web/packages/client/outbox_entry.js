@@ -1,0 +1,60 @@
+// A publish in the outbox, and its forms for applications and for the storage.
+
+/**
+ * @typedef {object} Entry
+ * @property {number} op
+ * @property {string} channel
+ * @property {unknown} [data]
+ * @property {import('./number_ranges.js').Removes} [removes] Has `data`, `removes` or both.
+ * @property {boolean} [replace] The protocol's field.
+ * @property {boolean} [cancelled] The stroke is removed as soon as its number is known. Events also say so of a replaced version.
+ * @property {number} [chain] The versions of a shape that replaced each other while they waited have the op of the first.
+ * @property {boolean} [lacksNumber] In the storage: `removes` does not name its predecessor yet, so it can still be changed.
+ * @property {number} [after] It is held until the publish with this op has ended.
+ * @property {string} [owner] See Owner.
+ * @property {boolean} [isParked] Its tab does not send it now, so any other tab of its owner may.
+ * @property {string} [client] The client's name, as nodes have made it.
+ *
+ * @typedef {object} Progress
+ * @property {number} bytes
+ * @property {number} sent How many attempts may have stored it.
+ * @property {number} addedAt
+ * @property {number} dueAt
+ * @property {number} [drops] It is held until the storage has forgotten so many dropped publishes.
+ * @property {number} [limit] The drawing's size limit, if that has delayed it.
+ * @property {boolean} [isGuess] Its owner is.
+ * @property {boolean} [isLoaded] An earlier page has made it.
+ * @property {Waiting} [previous] The version that it replaces, while that waits.
+ * @property {Waiting} [next] The version that replaces it.
+ * @property {{origin: string, seq: number, node: string, isRemoved?: boolean}[]} copies Its known numbers, and who has told each.
+ *     `isRemoved`: another publish removes it.
+ * @property {Promise<object>} acked
+ * @property {Function} resolve
+ * @property {Function} refuse
+ *
+ * @typedef {Entry & Progress} Waiting
+ */
+
+/** Whether it is cancelled or replaced. @param {Partial<Waiting>} entry */
+export const isUnwanted = ({ cancelled, next }) => cancelled || (next && true);
+
+/** @param {Waiting} entry @returns {Entry} For applications. */
+export function viewOf(entry) {
+  const { op, channel, data, removes, replace } = entry;
+  return { op, channel, data, removes, replace, cancelled: isUnwanted(entry) };
+}
+
+/** @param {Waiting} entry @returns {Entry} For the storage. */
+export function recordOf(entry) {
+  const { cancelled, chain, previous, after, owner, isParked, client } = entry;
+  return {
+    ...viewOf(entry),
+    cancelled,
+    chain,
+    lacksNumber: previous && !previous.copies.length,
+    after,
+    owner,
+    isParked,
+    client,
+  };
+}
