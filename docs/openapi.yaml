@@ -375,7 +375,7 @@ paths:
       operationId: removeFile
       tags: [drawings]
       summary: Remove a file permanently
-      description: Needs `write`, and a token without `inkmesh_keep_history`. The same bytes can be stored again.
+      description: Needs `admin`. The same bytes can be stored again.
       responses:
         "200":
           description: The drawing has no such file any more, or never had it.
@@ -605,7 +605,7 @@ paths:
       tags: [access]
       summary: Revoke the tokens of a user, or those with one id
       description: |
-        Needs `admin` on `*`. All nodes refuse these tokens, and close their connections within a second. A revocation cannot be undone.
+        Needs `admin` on `*`. All nodes refuse these tokens, and close their connections within a second. A revocation never ends, and cannot be undone.
         After a 503, send the request again.
       security:
         - token: []
@@ -629,7 +629,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
         "429":
-          description: 100,000 revocations are in force.
+          description: 1,000,000 other users and ids have a revocation.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
@@ -669,7 +669,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
         "429":
-          description: This user has reset 200 links at this node today, or 50,000 revocations are in force.
+          description: This user has reset 200 links at this node today, or 500,000 users and ids have a revocation.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
@@ -1505,7 +1505,7 @@ components:
         problem:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
-          examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, until_missing, origin_refused, token_required, token_expired, token_revoked,
+          examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, origin_refused, token_required, token_expired, token_revoked,
             token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"
@@ -1763,12 +1763,11 @@ components:
           description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens. From the year 2000 to 15 minutes ahead.
         until:
           $ref: "#/components/schemas/Time"
-          description: |
-            When the last of these tokens expires. The revocation ends then. With `auth.sign_in`, a `sub` needs none, and the node
-            extends it beyond all tokens and links that nodes have signed.
+          deprecated: true
+          description: Has no effect, because a revocation never ends.
       oneOf:
         - required: [sub, before]
-        - required: [jti, until]
+        - required: [jti]
     NewLink:
       type: object
       description: Has `right` with `channel` or `room`, or only `link`.
@@ -1780,7 +1779,7 @@ components:
           description: Must not end in `*`.
         right: {type: string, enum: [read, write]}
         reset: {type: boolean, description: First end all earlier links with this right to the drawing.}
-        keep_history: {type: boolean, description: The link can remove nothing permanently.}
+        keep_history: {type: boolean, deprecated: true, description: "Has no effect, because no link can remove anything permanently."}
         link: {type: string, description: The token of a link that has no user.}
       oneOf:
         - required: [channel, right]
@@ -1841,7 +1840,9 @@ components:
         sub: {$ref: "#/components/schemas/User"}
         jti: {type: string}
         before: {$ref: "#/components/schemas/Time"}
-        until: {$ref: "#/components/schemas/Time"}
+        until:
+          $ref: "#/components/schemas/Time"
+          description: Always the end of the year 9999.
         copies:
           $ref: "#/components/schemas/Count"
           description: Nodes that have stored it.

@@ -9,7 +9,7 @@ const options = { nodes: 3, anonymous: '{"*": write}', settings };
 const cluster = await startWithSignIn(options);
 try {
   /** @param {{channel: string} | {room: string}} target */
-  const link = (target) => makeLink(cluster.nodes[0], cluster.adminToken, { ...target, right: 'write', keep_history: true });
+  const link = (target) => makeLink(cluster.nodes[0], cluster.adminToken, { ...target, right: 'write' });
   process.env.INKMESH_FLOOD_LINKS = JSON.stringify({ drawing: await link({ channel: 'heavy' }), room: await link({ room: 'heavy' }) });
   await measureFloods(cluster);
 } finally {

@@ -128,9 +128,10 @@ struct DrawingsFiltered {
   std::optional<DrawingFilter> filter;  ///< nothing: the store has too many drawings, or no index
 };
 
-/// Lists the revocations that end last, each once.
+/// Lists a page of the revocations, each once.
 struct ListRevocations {
-  std::size_t limit = kRevocationsKept;  ///< at least 1
+  std::size_t limit = 10'000;            ///< at least 1
+  std::optional<Revocation> after = {};  ///< the last one of the previous page
 };
 struct RevocationsListed {
   std::vector<Revocation> revocations;  ///< by `until_s`, the latest first

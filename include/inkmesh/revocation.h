@@ -14,10 +14,12 @@ using TokenDigest = std::array<std::uint8_t, 16>;
 struct Revocation {
   /// As `before_s`: whenever they were issued.
   static constexpr std::int64_t kAllTokens = INT64_MAX;
+  /// As `until_s`: the end of the year 9999.
+  static constexpr std::int64_t kNever = 253'402'300'799;
 
   TokenDigest digest = {};
-  std::int64_t before_s = 0;  ///< it applies to tokens whose `iat` is lower. Seconds since 1970, not negative
-  std::int64_t until_s = 0;   ///< when the last of these tokens expires. Seconds since 1970, not negative
+  std::int64_t before_s = 0;      ///< it applies to tokens whose `iat` is lower. Seconds since 1970, not negative
+  std::int64_t until_s = kNever;  ///< earlier only in revocations that 1.0.0 has made, see Revocations::add()
 
   friend bool operator<(const Revocation& a, const Revocation& b) {
     return std::tie(a.digest, a.before_s, a.until_s) < std::tie(b.digest, b.before_s, b.until_s);
@@ -27,9 +29,7 @@ struct Revocation {
   }
 };
 
-/// A node refuses further revocations while this many are in force.
-constexpr std::size_t kRevocationsInForceMax = 100'000;
-/// A node keeps this many in memory, those that end last. So ended ones apply again if the clock was ahead and is corrected.
-constexpr std::size_t kRevocationsKept = 2 * kRevocationsInForceMax;
+/// A node refuses to revoke further users and ids once it has this many.
+constexpr std::size_t kRevokedNamesMax = 1'000'000;
 
 }  // namespace inkmesh

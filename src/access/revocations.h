@@ -4,12 +4,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/mutex.h"
 #include "inkmesh/config.h"
@@ -27,29 +24,17 @@ TokenDigest id_digest(std::string_view jti);
 /// A mail address with capital letters, in lower case: identity providers do not keep one spelling. Empty for any other id.
 std::string other_spelling(std::string_view sub);
 
-/// `until_s`: see Revocation.
-Revocation revocation_of(const RevokedTokens& tokens, std::int64_t until_s);
+Revocation revocation_of(const RevokedTokens& tokens);
 
-/// A revocation ends as late as a token that expires at its `until_s`.
-bool is_in_force(const Revocation& revocation, std::int64_t now_s);
-
-/// Any thread. Revocations of one digest are not merged: each applies to its own tokens, for its own time.
+/// Any thread. A revocation never ends, so only the latest one of each user or id counts.
 class Revocations {
  public:
-  /// Above `kept` revocations, those that have ended are dropped.
-  explicit Revocations(std::size_t kept = kRevocationsKept) : kept_(kept) {}
-
-  void add(const Revocation& revocation, std::int64_t now_s);
-  /// Returns at most `limit` stored revocations, those that end last, and the latest first.
-  using List = std::function<std::vector<Revocation>(std::size_t limit)>;
-  /// Adds all that are in force, even beyond `kept`: nodes that were cut off from each other may each have accepted their limit.
-  void load(const List& list, std::int64_t now_s);
-  bool has(const Revocation& revocation) const;
-  /// True if a revocation in force applies to a token with this digest and this `iat`.
-  bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;
-  /// The latest `before` among the revocations in force with this digest, apart from those of all tokens. 0: there is none.
-  std::int64_t latest_before(const TokenDigest& digest, std::int64_t now_s) const;
-  std::size_t count_in_force(std::int64_t now_s);
+  /// Also beyond kRevokedNamesMax: nodes that were cut off from each other may each have accepted their limit.
+  void add(const Revocation& revocation);
+  /// Tokens with this digest are revoked if their `iat` is lower. 0: it has no revocation.
+  std::int64_t before(const TokenDigest& digest) const;
+  /// The number of users and ids.
+  std::size_t size() const;
 
   /// Rises with each new revocation.
   std::uint64_t version() const {
@@ -64,18 +49,10 @@ class Revocations {
   }
 
  private:
-  using ByEnd = std::multimap<std::int64_t, std::set<Revocation>::const_iterator>;
-
-  void sort_by_clock(std::int64_t now_s) REQUIRES(mutex_);
-
-  const std::size_t kept_;
   std::atomic<std::uint64_t> version_{0};
   std::atomic<bool> is_complete_{false};
   mutable Mutex mutex_;
-  std::set<Revocation> all_ GUARDED_BY(mutex_);
-  // Each of all_ is in one of these, by its `until_s`.
-  ByEnd in_force_ GUARDED_BY(mutex_);
-  ByEnd ended_ GUARDED_BY(mutex_);
+  std::map<TokenDigest, std::int64_t> before_ GUARDED_BY(mutex_);
 };
 
 }  // namespace inkmesh::access

@@ -18,15 +18,6 @@ std::int64_t longest_expiry(const TokenChecker& tokens, std::int64_t now_s) {
   return now_s + tokens.sign_in()->days * kSecondsOfDay;
 }
 
-/// 80 bits of the digest, so nobody finds an id whose prefix is another person's.
-std::string owner_name(std::string_view user) {
-  static_assert(std::tuple_size_v<TokenDigest> == board::kOwnerLength);
-  std::string name;
-  for (const std::uint8_t byte : user_digest(user))
-    name += board::kOwnerDigits[byte & 31U];
-  return name;
-}
-
 /// Leaves the object open.
 JsonWriter begin_claims(const TokenChecker& tokens, std::int64_t issued_s, std::int64_t expires_s) {
   JsonWriter claims;
@@ -54,7 +45,6 @@ SignedToken sign_as_link(const TokenChecker& tokens, const Token& link) {
   if (!link.id.empty()) claims.member("jti", link.id);
   if (link.user != nullptr) add_user(claims, *link.user);
   if (!link.maker.digests.empty()) claims.member(kMakerClaim, claim_of(link.maker));
-  if (link.keeps_history) claims.member(kKeepHistoryClaim, true);
   add_rights(claims, "channels", link.rights.get());
   add_rights(claims, "rooms", link.rooms.get());
   return {tokens.sign(claims.end_object().take()), link.expires_s};
@@ -78,7 +68,7 @@ SignedToken sign_personal(const TokenChecker& tokens, const Token& person) {
       .member(std::string(board::kPrefix).append(names), "admin")
       .member(std::string(board::kPrefix).append(board::kEncrypted).append(names), "admin")
       .member(std::string(kRoomPrefix).append(names), "admin")  // pages keep the history of a text there
-      .member(list_of(user.id), "write")
+      .member(list_of(user.id), "admin")
       .end_object();
   claims.key("rooms").begin_object().member(names, "admin").end_object();
   return {tokens.sign(claims.end_object().take()), person.expires_s};
@@ -95,12 +85,21 @@ Token new_person(User user, SignIn sign_in, std::int64_t now_s, std::int64_t exp
 
 }  // namespace
 
+/// 80 bits of the digest, so nobody finds an id whose prefix is another person's.
+std::string public_id_of(std::string_view user) {
+  static_assert(std::tuple_size_v<TokenDigest> == board::kOwnerLength);
+  std::string name;
+  for (const std::uint8_t byte : user_digest(user))
+    name += board::kOwnerDigits[byte & 31U];
+  return name;
+}
+
 std::string prefix_of(std::string_view user) {
-  return owner_name(user) + '-';
+  return public_id_of(user) + '-';
 }
 
 Channel list_of(std::string_view user) {
-  return std::string(board::kListPrefix) + owner_name(user);
+  return std::string(board::kListPrefix) + public_id_of(user);
 }
 
 bool is_personal(const Token& token) {
@@ -114,11 +113,6 @@ std::string link_id(const Channel& drawing, Right right) {
   constexpr std::size_t bytes = 12;  // each one makes the QR code denser
   const TokenDigest digest = id_digest("link " + std::string(name_of(right)) + ' ' + drawing);
   return base64_url({reinterpret_cast<const char*>(digest.data()), bytes});
-}
-
-std::int64_t end_of_signed_tokens(std::int64_t now_s) {
-  constexpr std::int64_t cut_off_days = 31;
-  return (now_s / kSecondsOfDay + 1 + kSignInDaysMax + cut_off_days) * kSecondsOfDay;
 }
 
 SignedToken sign_invitation(const TokenChecker& tokens, const std::string& user, std::int64_t now_s) {
@@ -138,7 +132,7 @@ SignedToken sign_renewal(const TokenChecker& tokens, const Token& invitation, st
 }
 
 std::int64_t reset_time(const TokenChecker& tokens, const LinkRequest& link, std::int64_t now_s) {
-  return std::max(now_s, tokens.revoked_before(link_id(link.drawing, link.right), now_s)) + 1;
+  return std::max(now_s, tokens.revoked_before(link_id(link.drawing, link.right))) + 1;
 }
 
 SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const Token& maker, std::int64_t reset_s,
@@ -146,13 +140,11 @@ SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const
   Token made;
   made.id = link_id(link.drawing, link.right);
   // Backdated, so that a reset also ends it at a node whose clock is behind. But not to before the last reset.
-  made.issued_s = std::max({now_s - 2 * kClockToleranceS, tokens.revoked_before(made.id, now_s), reset_s});
+  made.issued_s = std::max({now_s - 2 * kClockToleranceS, tokens.revoked_before(made.id), reset_s});
   const std::int64_t longest_s = longest_expiry(tokens, now_s);
   made.expires_s = is_personal(maker) ? longest_s : std::min(longest_s, maker.expires_s);
   made.maker = maker_of(maker, now_s);
-  made.keeps_history = link.keeps_history || maker.keeps_history;
-  const bool has_history = (is_personal(maker) || link.keeps_history) && maker.rights->on(link.drawing) >= link.right;
-  if (link.room.empty() || has_history) made.rights = only(link.drawing, link.right);
+  if (maker.rights->on(link.drawing) >= link.right) made.rights = only(link.drawing, link.right);
   if (!link.room.empty()) made.rooms = only(link.room, link.right);
   return sign_as_link(tokens, made);
 }

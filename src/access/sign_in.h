@@ -24,6 +24,8 @@ struct SignedToken {
 /// The names of a person's boards, pads and texts begin with this: 16 characters that follow from her id, and a dash. All prefixes have
 /// one length, so none contains another.
 std::string prefix_of(std::string_view user);
+/// That prefix without its dash. With single sign-on, other people get it in place of her mail address.
+std::string public_id_of(std::string_view user);
 /// The channel in which her pages keep the list of her boards.
 Channel list_of(std::string_view user);
 
@@ -33,10 +35,6 @@ bool is_personal(const Token& token);
 
 /// The `jti` of all links with this right to a drawing. Revoking it resets them.
 std::string link_id(const Channel& drawing, Right right);
-
-/// A time after which no token is valid that nodes have signed, or that a node signs in the next month because it is cut off.
-/// It changes once a day, so that a repeated revocation is the same one.
-std::int64_t end_of_signed_tokens(std::int64_t now_s);
 
 // These need `tokens.sign_in()`. They do not check whether the result is revoked.
 
@@ -52,14 +50,13 @@ struct LinkRequest {
   std::string
       room;  ///< empty: the link is for the channel. Else for this room, whose drawing `drawing` is. Must not end in `*`
   Right right = Right::read;
-  bool keeps_history = false;  ///< see kKeepHistoryClaim
 };
 
 /// The `before` of a revocation that ends all links of this kind so far.
 std::int64_t reset_time(const TokenChecker& tokens, const LinkRequest& link, std::int64_t now_s);
 
 /// A link that ends when `maker` is revoked. Unless `maker` is personal, the link also expires with it. A link to a room also has its
-/// right on the room's drawing, where pages keep a text's history: if `maker` has that right, and is personal or asks for `keeps_history`.
+/// right on the room's drawing, where pages keep a text's history: if `maker` has that right.
 /// `reset_s`: the reset_time() of a revocation that is about to be made; 0: none.
 SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const Token& maker, std::int64_t reset_s,
                       std::int64_t now_s);

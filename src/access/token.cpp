@@ -11,6 +11,7 @@
 
 #include "access/encoding.h"
 #include "access/revocations.h"
+#include "access/sign_in.h"
 #include "access/token_keys.h"
 #include "base/json_scanner.h"
 #include "base/json_writer.h"
@@ -146,8 +147,6 @@ class Claims : public Members {
       if (sign_in == name_of(known)) token.sign_in = known;
     }
     token.maker = maker_in(own_text(kMakerClaim));
-    const JsonSlice* const keeps_history = find(kKeepHistoryClaim);
-    token.keeps_history = keeps_history != nullptr && keeps_history->text == "true";
     return token;
   }
 
@@ -257,6 +256,13 @@ std::string name_suffix(std::string_view user) {
   return suffix;
 }
 
+/// Personal tokens of 1.0.0 have only `write` on the list, and last for up to two years.
+std::shared_ptr<const Rights> with_own_list(const Token& person) {
+  auto rights = std::make_shared<Rights>(*person.rights);
+  rights->add(list_of(person.user->id), Right::admin);
+  return rights;
+}
+
 }  // namespace
 
 std::string_view name_of(SignIn sign_in) {
@@ -297,9 +303,9 @@ TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const R
       anonymous_(std::make_shared<const Rights>(settings.anonymous)),
       revocations_(std::move(revocations)) {
   for (RevokedTokens tokens : settings.revoked) {
-    revoked_.push_back(revocation_of(tokens, INT64_MAX));
+    revoked_.push_back(revocation_of(tokens));
     tokens.user = other_spelling(tokens.user);
-    if (!tokens.user.empty()) revoked_.push_back(revocation_of(tokens, INT64_MAX));
+    if (!tokens.user.empty()) revoked_.push_back(revocation_of(tokens));
   }
   for (const TokenKeySettings& key : settings.keys) {
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
@@ -373,6 +379,7 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
     if (const std::string lower = other_spelling(token->user->id); !lower.empty())
       token->spelling_digest = user_digest(lower);
   }
+  if (is_personal(*token)) token->rights = with_own_list(*token);
   const std::int64_t valid_from_s = claims.seconds("nbf");
   const bool is_for_us = claims.is_for(audience_);
   if (!claims.error().empty()) return claims.error();
@@ -385,29 +392,36 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
 
 const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const {
   if (now_s > token.expires_s + kClockToleranceS) return kExpired.data();
-  if (is_revoked(token, now_s)) return is_postdated(token, now_s) ? kPostdated : kRevoked;
+  if (is_revoked(token, now_s)) {
+    if (is_postdated(token, now_s)) return kPostdated;
+    return token.issued_s == 0 && !is_revoked_as_of(token, now_s + kBeforeAheadMaxS) ? kUndated : kRevoked;
+  }
   const bool has_key = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key.hash == token.key; });
   return has_key ? nullptr : kKeyRemoved;
 }
 
 bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
-  const std::int64_t issued_s = issue_time(token, now_s);
-  const auto ends_maker = [&](const TokenDigest& digest) { return revokes(digest, token.maker.issued_s, now_s); };
-  return (!token.id.empty() && revokes(token.id_digest, issued_s, now_s)) ||
-         (token.user != nullptr && revokes(token.user_digest, issued_s, now_s)) ||
-         (token.spelling_digest && revokes(*token.spelling_digest, issued_s, now_s)) ||
+  return is_revoked_as_of(token, issue_time(token, now_s));
+}
+
+bool TokenChecker::is_revoked_as_of(const Token& token, std::int64_t issued_s) const {
+  const auto ends_maker = [&](const TokenDigest& digest) { return revokes(digest, token.maker.issued_s); };
+  return (!token.id.empty() && revokes(token.id_digest, issued_s)) ||
+         (token.user != nullptr && revokes(token.user_digest, issued_s)) ||
+         (token.spelling_digest && revokes(*token.spelling_digest, issued_s)) ||
          std::any_of(token.maker.digests.begin(), token.maker.digests.end(), ends_maker);
 }
 
-bool TokenChecker::revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const {
+bool TokenChecker::revokes(const TokenDigest& digest, std::int64_t issued_s) const {
   const auto applies = [&](const Revocation& one) { return one.digest == digest && issued_s < one.before_s; };
   return std::any_of(revoked_.begin(), revoked_.end(), applies) ||
-         (revocations_version() != 0 && revocations_->revokes(digest, issued_s, now_s));
+         (revocations_version() != 0 && issued_s < revocations_->before(digest));
 }
 
-std::int64_t TokenChecker::revoked_before(std::string_view id, std::int64_t now_s) const {
+std::int64_t TokenChecker::revoked_before(std::string_view id) const {
   const TokenDigest digest = id_digest(id);
-  std::int64_t latest_s = revocations_ == nullptr ? 0 : revocations_->latest_before(digest, now_s);
+  std::int64_t latest_s = revocations_ == nullptr ? 0 : revocations_->before(digest);
+  if (latest_s == Revocation::kAllTokens) latest_s = 0;
   for (const Revocation& one : revoked_) {
     if (one.digest == digest && one.before_s != Revocation::kAllTokens) latest_s = std::max(latest_s, one.before_s);
   }

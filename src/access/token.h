@@ -25,6 +25,7 @@ namespace inkmesh::access {
 inline constexpr std::string_view kExpired = "the token has expired";
 inline constexpr const char* kRevoked = "the token was revoked";
 inline constexpr const char* kPostdated = "the token was revoked, because its iat lies in the future";
+inline constexpr const char* kUndated = "the token was revoked, because it has no iat: sign new tokens with one";
 inline constexpr const char* kKeyRemoved = "the key that signed the token is not in use any more";
 inline constexpr const char* kTokenRequired = "a token is required";
 /// Why a client has to try again later, or at another node.
@@ -35,9 +36,6 @@ enum class SignIn : std::uint8_t { none, invitation, proxy };
 inline constexpr std::string_view kSignInClaim = "inkmesh_sign_in";
 /// The value of that claim.
 std::string_view name_of(SignIn sign_in);
-
-/// If it is `true`, the token can remove nothing permanently.
-inline constexpr std::string_view kKeepHistoryClaim = "inkmesh_keep_history";
 
 /// The content of a valid token.
 struct Token {
@@ -52,8 +50,7 @@ struct Token {
   TokenDigest user_digest = {};                     ///< of `user`, if it has one
   std::optional<TokenDigest> spelling_digest = {};  ///< of other_spelling() of `user`, if there is one
   SignIn sign_in = SignIn::none;
-  LinkMaker maker = {};        ///< of a link from POST /links
-  bool keeps_history = false;  ///< see kKeepHistoryClaim
+  LinkMaker maker = {};  ///< of a link from POST /links
 };
 using TokenPtr = std::shared_ptr<const Token>;
 
@@ -69,10 +66,6 @@ struct Access {
 
   bool may(Right right, std::string_view channel) const {
     return rights == nullptr || rights->on(channel) >= right;
-  }
-  /// False if its right `write` does not include permanent removals.
-  bool may_remove_permanently() const {
-    return token == nullptr || !token->keeps_history;
   }
   /// For the log: "user ann".
   std::string caller() const;
@@ -113,7 +106,7 @@ class TokenChecker {
   /// By the cluster file, or by a call. A link is also revoked with the token that made it.
   bool is_revoked(const Token& token, std::int64_t now_s) const;
   /// The latest `before` of the revocations of a `jti`; 0: none has one.
-  std::int64_t revoked_before(std::string_view id, std::int64_t now_s) const;
+  std::int64_t revoked_before(std::string_view id) const;
 
   /// False while the node starts and may not know of a revocation. The caller must take no token then: see kRevocationsUnknown.
   bool knows_revocations() const;
@@ -158,7 +151,9 @@ class TokenChecker {
     bool is_named_by(const std::optional<std::string>& kid) const;
   };
 
-  bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;
+  /// `issued_s`: in place of the token's own `iat`.
+  bool is_revoked_as_of(const Token& token, std::int64_t issued_s) const;
+  bool revokes(const TokenDigest& digest, std::int64_t issued_s) const;
 
   const std::string audience_;
   const std::optional<SignInSettings> sign_in_;

@@ -140,8 +140,8 @@ its page. The board plan is the channel drawing_plan.
 inline constexpr const char* kInviteHelp = R"(Print the link with which a person signs in
 
 She then has her own boards on every device, and shares them by links. Run it as root on a server whose cluster file has
-auth.sign_in. The same NAME always leads to the same boards, so repeat the command if she has lost her link. Capital
-letters count.
+auth.sign_in. The same NAME always leads to the same boards, so the command asks if the name is in use. Answer yes if
+she has lost her link. Capital letters count.
 
   inkmesh invite ann
   inkmesh revoke --user ann     ends her sign-in on all devices, and all links that she has made
@@ -150,15 +150,13 @@ letters count.
 inline constexpr const char* kRevokeHelp = R"(Revoke the tokens of a user, or those with one id
 
 All nodes refuse these tokens, and close their connections within a second. Tokens that are signed after the command has
-ended are valid. --until says when the last of the revoked tokens expires: one that lasts longer is valid again then. The
-command needs a token with the right admin on *. A revocation cannot be undone.
+ended are valid. The command needs a token with the right admin on *. A revocation never ends, and cannot be undone.
 
-With auth.sign_in, --user needs no --until, and also ends the links that the person has made. Her boards stay. With
-single sign-on, lock her out at the proxy first, or her browser signs in again.
+With auth.sign_in, --user also ends the links that the person has made. Her boards stay, and a new invitation leads to
+them. With single sign-on, lock her out at the proxy first, or her browser signs in again.
 
   inkmesh revoke --user ann
-  inkmesh revoke http://127.0.0.1:8081 --user ann --until 1h
-  inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7 --until 30d
+  inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7
 
 Give all links of a drawing one id, with 'inkmesh token --jti'. Then one command ends all of them.
 )";

@@ -255,6 +255,7 @@ void describe_invite(CLI::App& command, InviteArguments& arguments) {
   add(command, "NAME", arguments.name, "The person, as others will see her: ann, or 'Ms Lee'", "")->required();
   add(command, "-c,--config", arguments.config, "The cluster file [that of the service, or cluster.yaml]", "FILE")
       ->check(not_empty);
+  command.add_flag("-y,--yes", arguments.yes, "Do not ask if the name is in use: this is the same person");
 }
 
 void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
@@ -268,8 +269,7 @@ void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
   command.add_flag("--all", arguments.all, "With --jti: also tokens that are issued later")
       ->needs(id)
       ->excludes(before);
-  add(command, "--until", arguments.until, "When the last of them expires: 1h, 30d, 2027-01-31T18:30:00Z", "TIME")
-      ->check(not_empty);
+  command.add_option("--until")->group("");  // without effect, for scripts that were written for 1.0.0
   command.add_flag("--json", arguments.json, "Print the node's answer as JSON");
 }
 

@@ -50,7 +50,7 @@ template <typename Any>
 bool may_concern_services(const Any& any) {
   const ConnId conn = first_recipient(any, 0);
   return is_http(conn) || kind_of(conn) == ConnKind::document || std::is_same_v<Any, RelayFromPeer> ||
-         std::is_same_v<Any, LogsMerged> || std::is_same_v<Any, MetaEntry>;
+         std::is_same_v<Any, SendDeleted> || std::is_same_v<Any, LogsMerged> || std::is_same_v<Any, MetaEntry>;
 }
 
 class EffectVisitor {

@@ -16,6 +16,7 @@
 #include "base/invariant.h"
 #include "base/timer_scale.h"
 #include "base/turn_pause.h"
+#include "node/hidden_addresses.h"
 #include "node/node.h"
 #include "node/process/logging.h"
 #include "node/process/memory.h"
@@ -145,6 +146,8 @@ void Loop::turn() {
 
   parts_.core.end_turn(now_, effects_);
   audience_max_ = 0;
+  if (const auto& auth = parts_.config.auth; auth && auth->sign_in && !auth->sign_in->user_header.empty())
+    hide_addresses(effects_);
   apply_effects(effects_, effect_buffers_, *this);
   // After the effects, which may have the last of the revocations that this node has missed.
   if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())
@@ -434,7 +437,7 @@ Snapshot Loop::snapshot() {
   now.loop = stats_;
   now.loop.waiting = parts_.inbox.waiting() + answers_.size() + mail_.size();
   now.loop.refused = parts_.inbox.refused();
-  now.revocations = parts_.revocations.count_in_force(wall_s());
+  now.revocations = parts_.revocations.size();
   now.process = process_usage();
   now.reload = reload_;
   now.loopback = parts_.loopback;
@@ -478,7 +481,7 @@ void Loop::take_clients(const TakeClients& take) {
 
 /// The server sees the new version of the table, and checks its connections.
 void Loop::revoke_tokens(const Revocation& revocation) {
-  parts_.revocations.add(revocation, wall_s());
+  parts_.revocations.add(revocation);
 }
 
 void Loop::submit(StoreRequest&& request) {

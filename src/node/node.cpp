@@ -196,11 +196,13 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
 }
 
 void load_revocations(store::Store& store, access::Revocations& revocations) {
-  revocations.load(
-      [&store](std::size_t limit) {
-        return std::get<RevocationsListed>(store.ask(ListRevocations{limit})).revocations;
-      },
-      wall_s());
+  for (ListRevocations query;;) {
+    const std::vector<Revocation> page = std::get<RevocationsListed>(store.ask(query)).revocations;
+    for (const Revocation& revocation : page)
+      revocations.add(revocation);
+    if (page.size() < query.limit) return;
+    query.after = page.back();
+  }
 }
 
 void run_loop(Loop& loop) {

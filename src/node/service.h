@@ -89,7 +89,7 @@ class Service {
   virtual bool take_event(const Event& /*event*/) {
     return false;
   }
-  /// The core's answers to HTTP requests and to the node's own connections, RelayFromPeer, LogsMerged and MetaEntry. The core takes no
+  /// The core's answers to HTTP requests and to the node's own connections, SendDeleted, RelayFromPeer, LogsMerged and MetaEntry. The core takes no
   /// event meanwhile.
   virtual bool take_effect(Effect& /*effect*/) {
     return false;

@@ -118,8 +118,8 @@ inline constexpr Needs<PresenceRequest> needs<PresenceRequest>{Right::read, Coun
 template <>
 inline constexpr Needs<HistoryRequest> needs<HistoryRequest>{Right::read, CountsAs::nothing, cursor_bytes, no_fault};
 
-/// Applies what the caller's token says beyond its right on the channel. Returns false if the request would remove something permanently,
-/// and the caller may not.
+/// Applies what follows from the caller's token beyond `needs`. Returns false if the request would remove something permanently, and
+/// the caller lacks the right `admin`.
 bool apply_access(Publish& publish, const access::Access& access);
 bool apply_access(DeleteChannel& deletion, const access::Access& access);
 template <typename Request>
@@ -127,7 +127,7 @@ bool apply_access(Request& /*request*/, const access::Access& /*access*/) {
   return true;
 }
 /// For denial(), after that.
-inline constexpr const char* kRemovePermanently = "permanently remove anything of";
+inline constexpr const char* kRemovePermanently = "remove anything permanently, which needs the right admin, in";
 
 /// Work for a service (node/service.h). Its type decides which service takes it.
 class ServiceRequest {

@@ -18,7 +18,8 @@ HttpResponse http_refusal(int status, ProblemCode problem, std::string_view mess
 ProblemCode token_problem(std::string_view reason) {
   if (reason == access::kTokenRequired) return ProblemCode::token_required;
   if (reason == access::kExpired) return ProblemCode::token_expired;
-  if (reason == access::kRevoked || reason == access::kPostdated) return ProblemCode::token_revoked;
+  if (reason == access::kRevoked || reason == access::kPostdated || reason == access::kUndated)
+    return ProblemCode::token_revoked;
   return reason == access::kKeyRemoved ? ProblemCode::token_key_removed : ProblemCode::token_invalid;
 }
 

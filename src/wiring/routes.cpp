@@ -62,7 +62,7 @@ const server::Routes& routes() {
       {"POST",   "/channels/{channel}/files",        on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
       {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, kNothing, read_load_file,   kNamedByContent},
       {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
-      {"DELETE", "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kNothing, read_remove_file},
+      {"DELETE", "/channels/{channel}/files/{name}", on_channel(admin, kRemovePermanently), header, kFileBody, kNothing, read_remove_file},
 
       // services/rooms
       {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, kNothing,  read_load_document,  kHasVersions | kLoadsDocument},

@@ -11,6 +11,7 @@
 #include "services/public_address/public_address_service.h"
 #include "services/rooms/room_service.h"
 #include "services/tokens/code_service.h"
+#include "services/tokens/list_service.h"
 #include "services/tokens/revocation_service.h"
 #include "services/webhooks/webhook_service.h"
 #include "wiring/routes.h"
@@ -26,6 +27,8 @@ One& add(node::Services& services, node::Host& host, Others&... others) {
 /// In the order in which they run, and in which each input is offered to them.
 node::Services all_services(node::Host& host) {
   node::Services services;
+  // First, so that it sees the answer to each deletion.
+  add<node::ListService>(services, host);
   // Before the rooms, which take the effects for all other connections of the node itself.
   add<node::CodeService>(services, host);
   const auto& rooms = add<node::RoomService>(services, host);  // early, because it takes the most

@@ -57,14 +57,14 @@ for (const release of releasesWith('sign_in.json')) {
       const tokens = [
         (await post(`${node.http}/sign-in/renew`, signedIn.invitation)).token,
         (await post(`${node.http}/sign-in/renew`, signedIn.device)).token,
-        await invite(inkmesh, 'Ms Lee'),
+        await invite(inkmesh, 'Ms Lee', '--yes'),
         (await post(`${node.http}/sign-in`, undefined, '', { ...PROXY_PROOF, 'x-user': 'Ms Lee' })).token,
       ];
       for (const token of tokens) assert.deepEqual([prefixOf(token), await takes(node, token)], [seen.prefix, true]);
     });
 
     it("today's page finds her list on the node, and loads her saved list", async () => {
-      const token = await invite(inkmesh, 'Ms Lee');
+      const token = await invite(inkmesh, 'Ms Lee', '--yes');
       assert.deepEqual(await syncDevice(path.join(projectRoot, 'web'), node, token, []), seen.list);
       assert.deepEqual(asJson(await readList(new Blob([seen.listFile.text]))), seen.listFile.entries);
     });

@@ -48,8 +48,8 @@ export async function createSignInCluster(anonymous) {
     assert.equal(code, 0, stderr);
     return stdout.trim();
   };
-  /** @param {string} program @param {string} name */
-  const invite = async (program, name) => (await command(program, 'invite', name, '--config', cluster.configFile)).split('#sign-in=')[1];
+  /** @param {string} program @param {string} name @param {string[]} more */
+  const invite = async (program, name, ...more) => (await command(program, 'invite', name, '--config', cluster.configFile, ...more)).split('#sign-in=')[1];
   return { cluster, command, invite };
 }
 

@@ -235,7 +235,7 @@ export class RoamingClient extends Client {
   }
 
   send(message) {
-    super.send(message.type === 'hello' ? { ...message, token: this.access.token('write') } : message);
+    super.send(message.type === 'hello' ? { ...message, token: this.access.token('admin') } : message);
   }
 
   /** Subscribes, and changes the node every few seconds, so that no node is without clients for long. */

@@ -84,7 +84,7 @@ void check(const DeleteChannel& request) {
 
 void check(const node::RevocationCall& call) {
   const RevokedTokens& tokens = call.tokens;
-  expect(call.conn == kConn && call.until_s > 0 && tokens.before_s >= 0);
+  expect(call.conn == kConn && tokens.before_s >= 0);
   expect(tokens.token_id.empty() ? valid_user(tokens.user) && tokens.before_s > 0 : tokens.user.empty());
 }
 

@@ -127,6 +127,10 @@ RevocationsListed MemoryIndex::answer(const ListRevocations& query) const {
     listed.revocations.push_back(revocation);
   std::stable_sort(listed.revocations.begin(), listed.revocations.end(),
                    [](const Revocation& a, const Revocation& b) { return a.until_s > b.until_s; });
+  if (query.after) {
+    auto& all = listed.revocations;
+    all.erase(all.begin(), std::next(std::find(all.begin(), all.end(), *query.after)));
+  }
   listed.revocations.resize(std::min(listed.revocations.size(), query.limit));
   return listed;
 }

@@ -38,7 +38,7 @@ async function classOf(seed) {
     const gone = new Gone();
     const options = padOptions(gone);
     const drawing = new Editor(client, CHANNEL, options);
-    gone.watch(drawing, () => false);
+    gone.watch(drawing, async () => false);
     const versions = new Versions(drawing, () => {});
     drawing.on('changed', () => versions.refresh());
     client.on('ack', (publish, ack) => versions.acknowledged(publish, ack));

@@ -148,7 +148,7 @@ test('an announcement of a permanent removal makes pages remove only what is sto
   const [shape, line] = [board.add(GUEST, element('hers')), board.add(GUEST, { at: place })];
   assert.deepEqual(storedSinceGone(readStrokes(board.strokes).returned, board.strokes), [shape]);
   const gone = new Gone();
-  gone.watch({ strokes: board.strokes, forget() {}, on() {} }, () => false);
+  gone.watch({ strokes: board.strokes, forget() {}, on() {} }, async () => false);
   assert.deepEqual(
     board.strokes.filter((one) => gone.has(one)),
     [line],

@@ -11,9 +11,11 @@
 #include "base/clock.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "cli/admin/person_list.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
+#include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
 
@@ -40,6 +42,33 @@ std::string invite_config(const std::string& given) {
   throw UsageError(std::string("found neither ") + kServiceConfig + " nor cluster.yaml" + kOtherFile);
 }
 
+/// Why the name may be another person's already. Empty: it is new, and the nodes have noted it now.
+std::string claim_name(const ClusterConfig& cluster, const std::string& name) {
+  const std::string token = own_admin_token(cluster);
+  std::string failure;
+  for (const std::string& url : urls_of(cluster)) {
+    try {
+      const ListOfPerson list = ask_list_of(name, url, token);
+      if (!list.is_empty) return "Somebody named " + printable(name) + " has been invited before, or has boards";
+      note_invitation(name, url, token);
+      if (list.is_complete) return {};
+      failure = "some nodes are down or resyncing";
+      break;
+    } catch (const std::runtime_error& error) {
+      if (failure.empty()) failure = error.what();
+    }
+  }
+  return "Whether the name " + printable(name) + " is in use cannot be checked (" + failure + ")";
+}
+
+bool may_invite(const ClusterConfig& cluster, const InviteArguments& arguments) {
+  const std::string doubt = claim_name(cluster, arguments.name);
+  if (doubt.empty() || arguments.yes) return true;
+  std::cerr << doubt << ". The link opens all boards of that name, so another person needs another name.\n";
+  require_terminal();
+  return agreed("Make a link for this name?");
+}
+
 }  // namespace
 
 int run_invite(const InviteArguments& arguments) {
@@ -57,6 +86,7 @@ int run_invite(const InviteArguments& arguments) {
   const auto checked = tokens.check(token, now_s);
   if (const auto* reason = std::get_if<std::string>(&checked))
     throw std::runtime_error("nodes would refuse this invitation: " + *reason + ". See auth.revoked in " + path);
+  if (!may_invite(cluster, arguments)) return kFailed;
   std::cerr << "This link signs in as " << printable(arguments.name) << ", on any number of devices, for "
             << counted(cluster.auth->sign_in->days, "day") << ". Send it to that person only:\n";
   std::cout << urls_of(cluster).front() << "/boards#sign-in=" << token << '\n';

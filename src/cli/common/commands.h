@@ -87,6 +87,7 @@ struct TokenArguments {
 struct InviteArguments {
   std::string name;
   std::string config;  ///< empty: the service's, or cluster.yaml
+  bool yes = false;
 };
 
 struct RevokeArguments {
@@ -96,7 +97,6 @@ struct RevokeArguments {
   std::string token_id;        ///< `jti`
   std::string before = "now";  ///< or a time
   bool all = false;            ///< with `token_id`, in place of `before`
-  std::string until;           ///< a time, or a duration from now. Empty: the node knows it
   bool json = false;
 };
 

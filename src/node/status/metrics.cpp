@@ -331,7 +331,7 @@ std::string metrics_text(const Snapshot& now) {
   add_peers(text, now.core.peers);
   add_mesh(text, now.mesh);
   add_clients(text, now.server);
-  text.gauge("revocations", "Revocations of tokens that are in force. At 100,000 no more are accepted.",
+  text.gauge("revocations", "Users and token ids that have a revocation. At 1,000,000 no further ones can be revoked.",
              now.revocations);
   add_documents(text, now.documents);
   add_store(text, now.store_threads, now.store);

@@ -33,7 +33,6 @@ server::HttpAction read_store_file(server::HttpRequest& request, const server::R
 }
 
 server::HttpAction read_remove_file(server::HttpRequest& request, const server::RouteAddress& address) {
-  if (!request.access.may_remove_permanently()) return request.denied(server::kRemovePermanently, address.drawing);
   return server::ServiceRequest::of(RemoveFile{request.conn, address.drawing, file_name_in(address),
                                                request.access.user_id(), request.access.caller()});
 }

@@ -1,11 +1,10 @@
 #include "services/tokens/revocation_calls.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "access/sign_in.h"
 #include "base/json_writer.h"
 #include "config/config_values.h"
-#include "inkmesh/problem_codes.h"
 #include "node/process/logging.h"
 #include "server/http.h"
 
@@ -18,8 +17,6 @@ namespace {
 
 /// No token is longer.
 constexpr std::size_t kTokenIdBytesMax = 8192;
-/// The end of the year 9999.
-constexpr std::int64_t kRevocationTimeMaxS = 253'402'300'799;
 /// The start of 2000. Seconds that were taken for milliseconds give a time in January 1970.
 constexpr std::int64_t kPlausibleTimeMinS = 946'684'800;
 
@@ -40,12 +37,11 @@ RevocationBody read_revocation_body(std::string_view json) {
 /// 0: the text is no time after the start of 1970.
 std::int64_t revocation_time(const std::string& text) {
   const std::int64_t time_s = config::parse_time(text).value_or(0);
-  return time_s > 0 && time_s <= kRevocationTimeMaxS ? time_s : 0;
+  return time_s > 0 && time_s <= Revocation::kNever ? time_s : 0;
 }
 
-/// Returns the refusal, if the body has a mistake. `signed_until_s`: when the tokens and links that nodes sign for a user end; 0: they sign none.
-std::optional<server::HttpResponse> read_revocation_call(std::string_view json, std::int64_t signed_until_s,
-                                                         RevocationCall& call) {
+/// Returns the refusal, if the body has a mistake.
+std::optional<server::HttpResponse> read_revocation_call(std::string_view json, RevocationCall& call) {
   RevocationBody body;
   try {
     body = read_revocation_body(json);
@@ -60,22 +56,15 @@ std::optional<server::HttpResponse> read_revocation_call(std::string_view json, 
     return server::http_error(400, "jti must be 1 to 8192 bytes without control characters");
   if (body.sub && !body.before)
     return server::http_error(400, "before is missing: the user's tokens that were issued before then are revoked");
-  const std::int64_t until_min_s = body.sub ? signed_until_s : 0;
-  if (!body.until && until_min_s == 0)
-    return server::http_refusal(400, ProblemCode::until_missing,
-                                "until is missing: the time at which the last of these tokens expires");
   call.tokens = {body.jti.value_or(""), body.sub.value_or(""), body.before ? revocation_time(*body.before) : 0};
-  call.until_s = body.until ? revocation_time(*body.until) : until_min_s;
   const std::string expected =
       " must be a time after 1970 as in RFC 3339, with a time zone, such as 2026-12-31T18:30:00Z";
   if (body.before && call.tokens.before_s == 0) return server::http_error(400, "before" + expected);
-  if (call.until_s == 0) return server::http_error(400, "until" + expected);
+  // It has no effect. Programs that were written for 1.0.0 send it.
+  if (body.until && !config::parse_time(*body.until)) return server::http_error(400, "until" + expected);
   const std::string too_early =
       " is earlier than the year 2000, so this would revoke nothing: check whether seconds were taken for milliseconds";
   if (body.before && call.tokens.before_s < kPlausibleTimeMinS) return server::http_error(400, "before" + too_early);
-  if (call.until_s < kPlausibleTimeMinS) return server::http_error(400, "until" + too_early);
-  // The caller cannot know how long her renewed tokens and her links last.
-  call.until_s = std::max(call.until_s, until_min_s);
   return std::nullopt;
 }
 
@@ -85,9 +74,9 @@ std::string report_revocation(const RevocationCall& call, std::uint32_t copies) 
   const char* const kind = of_user ? "sub" : "jti";
   const std::string& name = of_user ? call.tokens.user : call.tokens.token_id;
   const std::string before = call.tokens.before_s == 0 ? "" : config::format_time(call.tokens.before_s);
-  const std::string until = config::format_time(call.until_s);
+  const std::string until = config::format_time(Revocation::kNever);
   log_each(Severity::info, "tokens were revoked",
-           {{kind, name}, {"before", before.empty() ? "any" : before}, {"until", until}, {"caller", call.caller}});
+           {{kind, name}, {"before", before.empty() ? "any" : before}, {"caller", call.caller}});
   JsonWriter json;
   json.begin_object().member(kind, name);
   if (!before.empty()) json.member("before", before);
@@ -107,21 +96,14 @@ std::string report_reset(const RevocationCall& call) {
 server::HttpAction read_revocation(server::HttpRequest& request, const server::RouteAddress& /*address*/) {
   if (request.access.rights == nullptr)
     return server::http_error(409, "this cluster has no auth: clients need no tokens, so none can be revoked");
-  RevocationCall call{request.conn, {}, 0, request.access.user_id()};
-  const bool signs_in = request.tokens != nullptr && request.tokens->sign_in();
-  auto refusal = read_revocation_call(request.body, signs_in ? access::end_of_signed_tokens(request.now_s) : 0, call);
+  RevocationCall call{request.conn, {}, request.access.user_id()};
+  auto refusal = read_revocation_call(request.body, call);
   if (refusal) return std::move(*refusal);
   return server::ServiceRequest::of(std::move(call));
 }
 
 std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t now_s) {
-  const Revoke event{call.conn, access::revocation_of(call.tokens, call.until_s)};
-  if (!access::is_in_force(event.revocation, now_s)) {
-    answer_(call.conn,
-            server::http_error(400, "until is in the past, so this would revoke nothing: the node's clock says " +
-                                        config::format_time(now_s)));
-    return std::nullopt;
-  }
+  const Revoke event{call.conn, access::revocation_of(call.tokens)};
   if (call.tokens.before_s > now_s + access::kBeforeAheadMaxS) {
     answer_(call.conn,
             server::http_error(400,
@@ -130,12 +112,12 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
                                    config::format_time(now_s)));
     return std::nullopt;
   }
-  // A call whose answer was lost can be repeated also at the limit.
-  if (known_.count_in_force(now_s) >= in_force_max_ && !known_.has(event.revocation)) {
+  // A user or id that has a revocation takes no more room.
+  if (known_.size() >= names_max_ && known_.before(event.revocation.digest) == 0) {
     answer_(call.conn,
-            server::http_error(429, std::to_string(in_force_max_) +
-                                        " revocations are in force, and no more are accepted until some end. "
-                                        "To end all tokens at once, replace the key that signs them"));
+            server::http_error(429, std::to_string(names_max_) +
+                                        " users and ids have a revocation, and no more are accepted. Use auth.revoked "
+                                        "in the cluster file, or replace the key that signs the tokens"));
     return std::nullopt;
   }
   if (call.reset && call.reset->is_limited) {
@@ -144,13 +126,14 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
       return std::nullopt;
     }
   }
+  call.other_spelling = access::other_spelling(call.tokens.user);
   waiting_.insert_or_assign(event.conn, std::move(call));
   return event;
 }
 
 std::string RevocationCalls::count_reset(const std::string& caller, std::int64_t now_s) {
   // The other half is reserved, so that an administrator can always revoke a person.
-  if (known_.count_in_force(now_s) >= in_force_max_ / 2)
+  if (known_.size() >= names_max_ / 2)
     return "too many links were reset in this cluster: ask its administrator, who can still reset this one";
   const std::int64_t today = now_s / access::kSecondsOfDay;
   if (std::exchange(day_, today) != today) resets_of_day_.clear();
@@ -162,9 +145,14 @@ std::string RevocationCalls::count_reset(const std::string& caller, std::int64_t
 }
 
 bool RevocationCalls::take(const SendAck& ack) {
-  const auto found = waiting_.extract(ack.conn);
+  auto found = waiting_.extract(ack.conn);
   if (found.empty()) return false;
-  const RevocationCall& call = found.mapped();
+  RevocationCall& call = found.mapped();
+  if (!call.other_spelling.empty()) {
+    further_.push_back({ack.conn, {access::user_digest(std::exchange(call.other_spelling, {})), call.tokens.before_s}});
+    waiting_.insert(std::move(found));
+    return true;
+  }
   server::HttpResponse response;
   response.status = 201;
   response.body = call.reset ? report_reset(call) : report_revocation(call, ack.copies);

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "access/revocations.h"
 #include "inkmesh/config.h"
@@ -18,7 +19,7 @@
 
 namespace inkmesh::node {
 
-/// So many links a node lets one user reset in a day, because the revocations in force are limited.
+/// So many links a node lets one user reset in a day, because revocations are limited in number.
 constexpr std::uint32_t kResetsPerDay = 200;
 
 /// A revocation that POST /links has asked for.
@@ -33,9 +34,9 @@ struct LinkReset {
 struct RevocationCall {
   ConnId conn = 0;
   RevokedTokens tokens;
-  std::int64_t until_s = 0;  ///< see Revocation
-  std::string caller;        ///< the `sub` of the client's token; empty: it has none
+  std::string caller;  ///< the `sub` of the client's token; empty: it has none
   std::optional<LinkReset> reset = {};
+  std::string other_spelling = {};  ///< of a mail address, until that is revoked too
 };
 
 /// See server::ReadRequest.
@@ -46,13 +47,20 @@ class RevocationCalls {
   using Answer = std::function<void(ConnId, server::HttpResponse&&)>;
 
   /// `known` must outlive the object.
-  RevocationCalls(access::Revocations& known, Answer answer, std::size_t in_force_max = kRevocationsInForceMax)
-      : known_(known), answer_(std::move(answer)), in_force_max_(in_force_max) {}
+  RevocationCalls(access::Revocations& known, Answer answer, std::size_t names_max = kRevokedNamesMax)
+      : known_(known), answer_(std::move(answer)), names_max_(names_max) {}
 
   /// The event for the core. Nothing: the call was refused, and has its answer.
   std::optional<Revoke> begin(RevocationCall&& call, std::int64_t now_s);
   /// False if the core's answer is for another request.
   bool take(const SendAck& ack);
+  /// Events for the core that take() has caused.
+  std::vector<Revoke> take_further() {
+    return std::exchange(further_, {});
+  }
+  bool has_further() const {
+    return !further_.empty();
+  }
   /// The core has refused a request, perhaps one of these. The caller answers it.
   void forget(ConnId conn) {
     waiting_.erase(conn);
@@ -64,10 +72,11 @@ class RevocationCalls {
 
   access::Revocations& known_;
   const Answer answer_;
-  const std::size_t in_force_max_;
+  const std::size_t names_max_;
   std::map<ConnId, RevocationCall> waiting_;            ///< bounded by CoreLimits::pending_acks
+  std::vector<Revoke> further_;                         ///< at most one for each of them
   std::int64_t day_ = 0;                                ///< since 1970
-  std::map<std::string, std::uint32_t> resets_of_day_;  ///< by caller. Bounded by the revocations in force
+  std::map<std::string, std::uint32_t> resets_of_day_;  ///< by caller. Bounded by the users who have tokens
 };
 
 }  // namespace inkmesh::node

@@ -20,4 +20,9 @@ bool RevocationService::take_effect(Effect& effect) {
   return ack != nullptr && calls_.take(*ack);
 }
 
+void RevocationService::run() {
+  for (const Revoke& revoke : calls_.take_further())
+    host_.step(revoke);
+}
+
 }  // namespace inkmesh::node

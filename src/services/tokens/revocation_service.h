@@ -12,6 +12,10 @@ class RevocationService : public Service {
 
   bool take_request(server::ServiceRequest& request) override;
   bool take_effect(Effect& effect) override;
+  MonotonicMs next_ms() const override {
+    return calls_.has_further() ? 0 : kNoDeadline;
+  }
+  void run() override;
 
  private:
   Host& host_;

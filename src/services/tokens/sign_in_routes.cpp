@@ -68,7 +68,7 @@ LinkBody read_link_body(const BodyFields& fields) {
     throw BadRequest("room must not end in *, because in a token that stands for all rooms that begin so");
   const std::optional<Right> right = right_of(fields.text("right").value_or(""));
   if (right != Right::read && right != Right::write) throw BadRequest("right must be read or write");
-  return {{drawing, room.value_or(""), *right, fields.flag("keep_history")}, fields.flag("reset")};
+  return {{drawing, room.value_or(""), *right}, fields.flag("reset")};
 }
 
 /// `room`: empty unless the caller has named the drawing by its room.
@@ -165,10 +165,7 @@ server::HttpAction make_link(server::HttpRequest& request, const server::RouteAd
   const access::SignedToken token = access::sign_link(*request.tokens, link, *caller.token, reset_s, request.now_s);
   if (auto refusal = refusal_of_new(token, request)) return std::move(*refusal);
   if (!resets) return answer_with(token);
-  RevocationCall call{request.conn,
-                      {access::link_id(link.drawing, link.right), {}, reset_s},
-                      access::end_of_signed_tokens(request.now_s),
-                      caller.user_id()};
+  RevocationCall call{request.conn, {access::link_id(link.drawing, link.right), {}, reset_s}, caller.user_id()};
   call.reset = {link.drawing, link.right, answer_with(token).body, !caller.may(Right::admin, {})};
   return server::ServiceRequest::of(std::move(call));
 }

@@ -171,12 +171,14 @@ std::vector<std::string> IndexReader::deletions_in(const Stroke& gap) {
 
 RevocationsListed IndexReader::answer(const ListRevocations& query) {
   std::map<std::string, Revocation> found;  // by key
-  for_each(index_key(IndexKind::revocation), index_key(IndexKind::revocation, kPastNames), [&](const Record& record) {
+  const std::string first = query.after ? revocation_key(*query.after) + '\0' : index_key(IndexKind::revocation);
+  for_each(first, index_key(IndexKind::revocation, kPastNames), [&](const Record& record) {
     found.emplace_hint(found.end(), record.key, decode_revocation(record));
     return found.size() < query.limit;
   });
-  for (const Revocation& newer : newer_revocations_)
-    found.emplace(revocation_key(newer), newer);
+  for (const Revocation& newer : newer_revocations_) {
+    if (std::string key = revocation_key(newer); key >= first) found.emplace(std::move(key), newer);
+  }
   RevocationsListed listed;
   for (auto next = found.begin(); next != found.end() && listed.revocations.size() < query.limit; ++next)
     listed.revocations.push_back(next->second);

@@ -32,7 +32,7 @@ before(async () => {
 after(() => cluster?.stop());
 
 const tokenOf = (sub, claims) => issuer.token({ '*': 'write' }, { sub, ...claims });
-const ofUser = (sub) => ({ sub, before: inSeconds(600), until: inSeconds(3600) });
+const ofUser = (sub) => ({ sub, before: inSeconds(600) });
 const status = async (node) => JSON.parse((await ask(node, '/status', admin)).text);
 
 async function revoke(node, body) {
@@ -85,7 +85,7 @@ it('a request whose body arrives after the revocation is refused', async () => {
 });
 
 it('each revocation is a line of the log, with its caller', async () => {
-  for (let n = 0; n < 8; ++n) await revoke(ws1, { jti: `device${n}`, until: inSeconds(3600) });
+  for (let n = 0; n < 8; ++n) await revoke(ws1, { jti: `device${n}` });
   for (let n = 0; n < 8; ++n) await logged(ws1, new RegExp(`tokens were revoked jti=device${n} .*caller="back end"`));
 });
 
@@ -101,10 +101,11 @@ it('the command ends all links of a drawing, and a link that is made afterwards 
   assert.equal(JSON.parse(done.stdout).jti, 'links:7');
   for (const old of links) assert.equal(await takes(ws2, old), false);
   assert.equal(await takes(ws2, fresh), true);
-  const { code, stderr } = await command('--user', 'gus', '--until', '1h');
+  const { code, stderr } = await command('--user', 'Gus@example.org');
   assert.deepEqual({ code, stderr }, { code: 0, stderr: '' }, 'without single sign-on, there is no warning');
+  assert.equal(await takes(ws2, tokenOf('GUS@example.org', { iat: 1 })), false);
   assert.equal((await command('--until', '1h')).code, 2);
-  assert.match((await command('--user', 'ann', '--until', '2020-01-01')).stderr, /until is in the past/);
+  assert.match((await command('--user', 'hal', '--until', '2020-01-01', '--json')).stdout, /"until":"9999-/);
 });
 
 it('a node that is cut off takes no revocation, and applies those of the others when it is back', async () => {

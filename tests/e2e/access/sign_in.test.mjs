@@ -77,7 +77,7 @@ it('a guest cannot remove what the teacher draws after she has reset his link', 
   const draw = (op) => post(`${ws1.http}/channels/${channel}/strokes`, token, { client: 'teacher', op, data: op });
   const { origin } = await draw(1);
   const link = await makeLink(ws1, token, { channel, right: 'write' });
-  const removes = { [origin]: [[2, 1_000]], [`${origin.split('~')[1]}~expunged`]: [[2, 1_000]] };
+  const removes = { [origin]: [[2, 1_000]] };
   for (const node of [ws2, ws3]) await post(`${node.http}/channels/${channel}/strokes`, link, { client: node.id, op: 1, removes });
   await makeLink(ws1, token, { channel, right: 'write', reset: true });
   for (const op of [2, 3]) await draw(op);
@@ -99,8 +99,6 @@ it('revoking a person ends her devices and links, also at a node that was down, 
   const link = await makeLink(ws3, renewed, { channel, right: 'read' });
   await ws3.kill();
   assert.match((await revokePerson(cluster, 'Bob')).stderr, /nobody named "Bob" has any boards/);
-  const list = Object.keys(claimsOf(renewed).channels).find((name) => name.startsWith('boards:'));
-  assert.equal((await post(`${ws1.http}/channels/${list}/strokes`, renewed, { client: 'page', op: 1, data: {} })).status, 201);
   assert.match((await revokePerson(cluster, 'bob')).stderr, /^Warning: with single sign-on, a browser signs in again .*\n$/);
   ws3.start();
   await ws3.ready();
@@ -109,6 +107,60 @@ it('revoking a person ends her devices and links, also at a node that was down, 
   const second = await invite(cluster, 'bob');
   assert.equal(second.prefix, first.prefix);
   assert.ok(await takes(ws3, await makeLink(ws1, second.token, { channel, right: 'read' })));
+});
+
+it('inkmesh invite asks about a name that is in use, also before her first board', async () => {
+  const inviteAs = (name) => run(inkmesh, ['invite', name, '--config', cluster.configFile]);
+  await invite(cluster, 'Mr Kim');
+  const { token } = await post(`${ws1.http}/sign-in`, undefined, undefined, { ...PROXY_PROOF, 'x-user': 'Mr Roe' });
+  await post(`${ws1.http}/channels/boards:${prefixOf(token).slice(0, -1)}/strokes`, token, { data: { kind: 'board' } });
+  for (const name of ['Mr Kim', 'Mr Roe']) {
+    const { code, stdout, stderr } = await inviteAs(name);
+    assert.deepEqual([code, stdout], [2, ''], stderr);
+    assert.match(stderr, /has been invited before, or has boards.*another name.*--yes/s);
+  }
+  assert.match((await inviteAs('Mr Kim (7b)')).stdout, /#sign-in=/);
+});
+
+it('with single sign-on, nobody gets a mail address as the user of a stroke, a signal or a presence', async () => {
+  const { token } = await post(`${ws1.http}/sign-in`, undefined, undefined, { ...PROXY_PROOF, 'x-user': 'lee@staff.example.org' });
+  const id = prefixOf(token).slice(0, -1);
+  const channel = `drawing_${id}-plan`;
+  const link = await makeLink(ws1, token, { channel, right: 'read' });
+  const [lee, viewer] = [await connect(ws1, token), await connect(ws2, link)];
+  await lee.ask({ type: 'subscribe', id: 1, channel });
+  await viewer.ask({ type: 'subscribe', id: 1, channel });
+  await viewer.next('live');
+  await lee.ask({ type: 'publish', id: 2, op: 1, channel, data: 1 });
+  assert.equal((await viewer.next('stroke')).user, id);
+  lee.send({ type: 'signal', channel, data: 1 });
+  assert.equal((await viewer.next('signal')).user, id);
+  await until('she is present', async () => (await viewer.ask({ type: 'presence', id: ++ops, channel })).clients.some(({ user }) => user === id));
+  for (const route of ['strokes', 'strokes?last=5&plain=1', 'events?once=1&wait=0']) {
+    const { text } = await request(ws3, 'GET', `/channels/${channel}/${route}`, { token: link });
+    assert.ok(text.includes(`"user":"${id}"`) && !text.includes('@'), text);
+  }
+  await post(`${ws1.http}/channels/boards:${id}/strokes`, token, { data: 1 });
+  assert.match((await request(ws2, 'GET', `/channels/boards:${id}/strokes`, { token: cluster.adminToken })).text, /lee@staff/);
+  await Promise.all([lee.close(), viewer.close()]);
+});
+
+it("a deletion by any route takes the title out of the owner's list and its history", async () => {
+  const { token, prefix } = await invite(cluster, 'Ms Day');
+  const list = `/channels/boards:${prefix.slice(0, -1)}/strokes`;
+  for (const [kind, name] of [['pad', 'a'], ['text', 'b'], ['board', 'c'], ['board', 'kept']]) {
+    const { origin, seq } = await post(ws1.http + list, token, { data: { kind, name: prefix + name, title: `Old ${name}` } });
+    await post(ws2.http + list, token, { data: { kind, name: prefix + name, title: `New ${name}` }, removes: { [origin]: [[seq, seq]] } });
+  }
+  for (const target of [`/channels/drawing_${prefix}a`, `/documents/${prefix}b`])
+    assert.equal((await request(ws3, 'DELETE', target, { token: cluster.adminToken })).status, 200);
+  const admin = await connect(ws1, cluster.adminToken);
+  await admin.ask({ type: 'delete', id: 1, channel: `drawing_${prefix}c` });
+  await admin.close();
+  for (const node of cluster.nodes) {
+    await until('only the titles of the other board are left', async () =>
+      `${(await request(node, 'GET', `${list}?removed=1`, { token })).text.match(/(Old|New) \w+/g).sort()}` === 'New kept,Old kept');
+  }
 });
 
 it('the user header counts only beside the proxy\'s secret, on one route, and for no page of another site', async () => {

@@ -70,7 +70,6 @@ const REFUSED = [
     [/issuedBefore/, 'until=2e9, issuedBefore=1e9', 'until: 2e12, issuedBefore: 1e12'],
     [/^until must/, 'until=3600', 'until: 3_600_000'],
     [/^until must/, 'until=1e6 * time()', 'until: 1000 * Date.now()'],
-    [/^until must/, 'until=None', 'until: null'],
     [/argument 'channel'|support channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
   ].map(([message, python, js]) => [message, `mesh.revoke(sub='u', ${python})`, `mesh.revoke({ sub: 'u', ${js} })`]),
 

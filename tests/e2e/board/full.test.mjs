@@ -110,7 +110,7 @@ it('a guest hides and overwrites shapes and fills the board, and the owner gets 
   const { token, channel } = await share(`?board=${ann.prefix}lesson`);
   await teacher.add(shape('hidden'), shape('overwritten', { x: 500 }));
   await allHold([teacher, pupil], 2);
-  assert.equal(claimsOf(token).inkmesh_keep_history, true);
+  assert.deepEqual(claimsOf(token).channels, { [channel]: 'write' });
   const asPupil = await openHistory(pupil);
   assert.equal(await asPupil.locator('.history-remove').count() + await asPupil.getByText('Make room').count(), 0);
   await pupil.page.keyboard.press('Escape');

@@ -36,7 +36,7 @@ async function signIn({ page }, { token }) {
 /** One of Ann's drawings. `path` ends where its name begins. */
 async function drawingOf(path, suffix) {
   const name = ann.prefix + suffix;
-  const asked = { ...(path.includes('room') ? { room: name } : { channel: `drawing_${name}` }), right: 'write', keep_history: true };
+  const asked = { ...(path.includes('room') ? { room: name } : { channel: `drawing_${name}` }), right: 'write' };
   const token = await makeLink(node, ann.token, asked);
   const address = `${node.http}/${path}${name}`;
   return { name, asked, token, address, link: `${address}#token=${token}`, strokes: `${node.http}/channels/drawing_${name}/strokes` };
@@ -106,7 +106,7 @@ it('pens down holds on an encrypted board for a guest who opens it again while n
   await button(teacher.page, 'Pens down').click();
   await teacher.saved();
   const channel = `drawing_u::${new URL(teacher.page.url()).searchParams.get('board')}`;
-  const link = `${teacher.page.url()}&token=${await makeLink(node, ann.token, { channel, right: 'write', keep_history: true })}`;
+  const link = `${teacher.page.url()}&token=${await makeLink(node, ann.token, { channel, right: 'write' })}`;
   await pupil.visit(link);
   await notice(pupil).waitFor();
   await until('the copy is kept', async () => (await allStored(pupil)).includes('sealed'));

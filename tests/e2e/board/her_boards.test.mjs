@@ -203,7 +203,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   await laptop.saved();
   const key = /key=([\w-]+)/.exec(page.url())[1];
   await goHome(page);
-  await until('three are listed', async () => storedNow(await strokesOf(listOf(eve))).length === 3);
+  await until('three are listed', async () => storedNow(await strokesOf(listOf(eve))).filter(({ data }) => data.name).length === 3);
   assert.doesNotMatch(JSON.stringify(await strokesOf(listOf(eve))), new RegExp(`Secret|Apples|eyJ|${key}`));
 
   await comeBack(phone.page);

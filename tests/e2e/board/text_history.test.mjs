@@ -47,7 +47,7 @@ async function open(context, room, token) {
 }
 
 const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
-const editLink = (room) => makeLink(node, lee.token, { room, right: 'write', keep_history: true });
+const editLink = (room) => makeLink(node, lee.token, { room, right: 'write' });
 const write = (page, html) => page.evaluate((content) => void globalThis.inkmesh.editor.commands.setContent(content), html);
 const shows = (page, html) => page.waitForFunction((wanted) => globalThis.inkmesh.editor.getHTML() === wanted, html);
 const isConnected = (page) => page.waitForFunction(() => globalThis.inkmesh.subscription.state === 'live');

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, it } from 'node:test';
 import * as encoding from 'lib0/encoding';
 import WebSocket from 'ws';
 import { until, whileOpen } from '../support/process.mjs';
-import { inSeconds, takes } from '../support/revocations.mjs';
+import { takes } from '../support/revocations.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 import { eventually, reloadAll } from '../support/waits.mjs';
 import { docWith, noise, updateOf } from '../support/yjs_documents.mjs';
@@ -172,17 +172,16 @@ it('a document with 900,000 ranges opens after a restart, and each refusal names
   assert.match(await post(second, '/documents/sieve', sieve(1_000_001)), /^413 .*1,000,000/);
 });
 
-it('100,000 revocations hold after a restart and a lost disk; one more is refused, but a repeat is not', async () => {
-  const end = inSeconds(7_200);
-  const revoke = (node, i) => post(node, '/revocations', JSON.stringify({ jti: `t${i}`, until: end }));
+it('1,000,000 revocations hold after a restart and a lost disk; one more is refused, but a repeat is not', async () => {
+  const revoke = (node, i) => post(node, '/revocations', JSON.stringify({ jti: `t${i}` }));
   const tokenOf = (i) => issuer.token({ '*': 'read' }, { jti: `t${i}` });
-  await many(100_000, async (i) => assert.match(await revoke(cluster.nodes[i % 2], i), /^201/));
+  await many(1_000_000, async (i) => assert.match(await revoke(cluster.nodes[i % 2], i), /^201/));
   await restart(first);
   await restart(second, { losesDisk: true });
   for (const node of [second, first]) {
-    for (const i of [99_999, 99_998, 50_000, 1, 0]) assert.equal(await takes(node, tokenOf(i)), false, `${node.id} takes ${i}`);
-    assert.match(await revoke(node, 100_000), /^429 .*100000 revocations are in force/);
-    assert.equal(await takes(node, tokenOf(100_000)), true);
+    for (const i of [999_999, 999_998, 500_000, 1, 0]) assert.equal(await takes(node, tokenOf(i)), false, `${node.id} takes ${i}`);
+    assert.match(await revoke(node, 1_000_000), /^429 .*1000000 users and ids have a revocation/);
+    assert.equal(await takes(node, tokenOf(1_000_000)), true);
     assert.match(await revoke(node, 0), /^201/);
   }
 });

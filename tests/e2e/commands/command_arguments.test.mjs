@@ -44,8 +44,7 @@ it('a time in another unit or form is refused with the right one', async () => {
   for (const wait of ['5m', '1.5', '2592001', '02592001']) await refuses(/seconds, from 0 to 2592000/, 'status', url, '--wait', wait);
   for (const ttl of ['3600', '500ms', '1M', '0s', '100001d']) await refuses(/from 1s to 100000d/, ...sign, '--ttl', ttl);
   for (const time of ['1798000000', '2026-12-30T10:00:00']) {
-    await refuses(/--before: .*with its zone/, 'revoke', url, '--user', 'ann', '--until', '1h', '--before', time);
-    await refuses(/--until: .*with its zone/, 'revoke', url, '--user', 'ann', '--until', time);
+    await refuses(/--before: .*with its zone/, 'revoke', url, '--user', 'ann', '--before', time);
   }
 });
 

@@ -370,13 +370,12 @@ describe('with auth', () => {
   });
 
   it('revocations', async () => {
-    const times = { before: timeIn(5), until: timeIn(3600) };
-    for (const body of [{ sub: 'bob', ...times }, { jti: 'links:drawing_7', ...times }, { jti: 'lost', until: times.until }]) {
+    const before = timeIn(5);
+    for (const body of [{ sub: 'bob', before }, { jti: 'links:drawing_7', before, until: timeIn(60) }, { jti: 'lost' }]) {
       const { json } = await call(url, 'revokeTokens', 201, { token, body });
-      assert.deepEqual(json, { ...body, ...(body.sub && { until: json.until }), copies: 1 });
-      assert.equal(json.until > timeIn(730 * 86_400), 'sub' in body);
+      assert.deepEqual(json, { ...body, until: '9999-12-31T23:59:59Z', copies: 1 });
     }
-    const wrong = [{ sub: 'bob', until: times.until }, { sub: 'bob', jti: 'a', ...times }, { jti: 'a' }, { jti: 'a', befor: '', ...times }];
+    const wrong = [{ sub: 'bob' }, { sub: 'bob', jti: 'a', before }, { jti: 'a', befor: '' }];
     for (const body of wrong) await call(url, 'revokeTokens', 400, { token, body, isWrong: true });
   });
 

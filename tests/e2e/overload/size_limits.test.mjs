@@ -8,7 +8,7 @@ import * as Y from 'yjs';
 import { seeded } from '../../../web/test/support/fake_room.mjs';
 import { inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
-import { claimsOf, invite, makeLink, startWithSignIn } from '../support/sign_in.mjs';
+import { invite, makeLink, startWithSignIn } from '../support/sign_in.mjs';
 import { Wire } from '../support/wire.mjs';
 import { LATEST, leave, openPage } from '../support/yjs_pages.mjs';
 
@@ -40,7 +40,7 @@ function call(node, token, method, target, body) {
 const board = (name) => `drawing_${owner.prefix}${name}`;
 const publish = (node, token, channel, fields) => call(node, token, 'POST', `/channels/${channel}/strokes`, { client: 'ann', op: ++lastOp, ...fields });
 const upload = (node, token, channel, bytes) => call(node, token, 'POST', `/channels/${channel}/files`, bytes);
-const editLink = (channel) => makeLink(cluster.nodes[0], owner.token, { channel, right: 'write', keep_history: true });
+const editLink = (channel) => makeLink(cluster.nodes[0], owner.token, { channel, right: 'write' });
 const logged = (node, line) => until(`the line "${line}"`, async () => (await node.log()).includes(line));
 const named = ({ origin, seq }) => ({ [origin]: [[seq, seq]] });
 const marked = ({ origin, seq }, mark = 'expunged') => ({ [`${origin.split('~')[1]}~${mark}`]: [[seq, seq]] });
@@ -245,7 +245,7 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
     assert.ok(size > LIMIT && size <= 2 * LIMIT + 6 * 270_000, `${size}`);
 
     const [node] = cluster.nodes;
-    await makeLink(node, owner.token, { channel, right: 'write', keep_history: true, reset: true });
+    await makeLink(node, owner.token, { channel, right: 'write', reset: true });
     const history = await historyOf(channel);
     assert.deepEqual(history.filter(({ user }) => user).map(({ data }) => data), drawn.map(({ data }) => data));
     for (const { file } of files) assert.equal((await call(node, owner.token, 'DELETE', `/channels/${channel}/files/${file}`)).status, 200);
@@ -260,13 +260,16 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
   });
 }
 
-it('a link without keep_history can still remove permanently, and the log names it', async () => {
+it('a permanent removal needs the right admin, and the log names who has made it', async () => {
   const channel = board('old');
   const [node] = cluster.nodes;
   const stroke = await publish(node, owner.token, channel, { data: 1 });
-  const link = await makeLink(node, owner.token, { channel, right: 'write' });
-  assert.equal((await publish(node, link, channel, { removes: { ...named(stroke), ...marked(stroke) } })).status, 201);
-  await logged(node, `jti ${claimsOf(link).jti} permanently removes strokes of ${channel}`);
+  const remove = (right) => publish(node, cluster.issuer.token({ [channel]: right }), channel, { removes: { ...named(stroke), ...marked(stroke) } });
+  const refusal = await remove('write');
+  assert.deepEqual([refusal.status, refusal.problem], [403, 'right_missing']);
+  assert.match(refusal.message, /needs the right admin/);
+  assert.equal((await remove('admin')).status, 201);
+  await logged(node, `user ann permanently removes strokes of ${channel}`);
 });
 
 it('a reload raises the limit', async () => {

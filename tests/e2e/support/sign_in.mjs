@@ -37,7 +37,7 @@ export const prefixOf = (token) => Object.keys(claimsOf(token).rooms)[0].slice(0
 
 /** Runs `inkmesh invite`. Returns {link, token, prefix}. */
 export async function invite(cluster, name) {
-  const { code, stdout, stderr } = await run(inkmesh, ['invite', name, '--config', cluster.configFile]);
+  const { code, stdout, stderr } = await run(inkmesh, ['invite', name, '--yes', '--config', cluster.configFile]);
   if (code !== 0) throw new Error(stderr);
   const link = stdout.trim();
   const token = link.split('#sign-in=')[1];

@@ -61,13 +61,11 @@ TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
            {R"({"sub":"a\n"})", "control characters"},
            {R"({"jti":""})", "jti must be 1 to"},
            {R"({"sub":"a","until":"2028-01-01"})", "before is missing"},
-           {R"({"jti":"a"})", "until is missing"},
            {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "did you mean before?"},
            {R"({"jti":"a","before":"1970-01-01","until":"2028-01-01"})", "before must be a time"},
            {R"({"jti":"a","until":"2028-01-01T12:00:00"})", "until must be a time"},
            {R"({"sub":"a","before":"1970-01-21T19:39:21.600Z","until":"2028-01-01"})",
             "seconds were taken for milliseconds"},
-           {R"({"jti":"a","until":"1970-01-21T19:39:21.600Z"})", "until is earlier than the year 2000"},
            {R"({"sub":"a","before":1798761600,"until":"2028-01-01"})", "not seconds or milliseconds"},
            {R"({"sub":"a","before":"2027-01-01T00:00:00","until":"2028-01-01"})", "time zone"},
            {R"({"sub":"a","jti":null,"before":null,"until":"2028-01-01"})", "before is missing"},
@@ -75,27 +73,37 @@ TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
     const server::HttpResponse answer = refusal_of(post(body));
     EXPECT_EQ(answer.status, 400) << body;
     EXPECT_THAT(answer.body, HasSubstr(mistake)) << body;
-    EXPECT_EQ(answer.body.find(R"("problem":"until_missing")") != std::string::npos, mistake == "until is missing")
-        << body;
   }
 }
 
 TEST_F(RevocationCallsTest, TheAnswerFollowsTheAcknowledgement) {
   const auto event = begin(R"({"sub":"a\"n","before":"2027-01-01T01:00:00.5+01:00","until":"2027-01-02"})");
   ASSERT_TRUE(event);
-  EXPECT_EQ(event->revocation, (Revocation{access::user_digest("a\"n"), kNewYear + 1, kNewYear + 86'400}));
+  EXPECT_EQ(event->revocation, (Revocation{access::user_digest("a\"n"), kNewYear + 1, Revocation::kNever}));
   EXPECT_TRUE(answers_.empty());
   const SendAck ack{kConn, 0, kDeletionsChannel, "ws1~00000000", 1, 1, 2};
   EXPECT_TRUE(calls_.take(ack));
   EXPECT_FALSE(calls_.take(ack));
   EXPECT_EQ(answers_.at(0).status, 201);
   EXPECT_EQ(answers_.at(0).body,
-            R"({"sub":"a\"n","before":"2027-01-01T00:00:01Z","until":"2027-01-02T00:00:00Z","copies":2})");
+            R"({"sub":"a\"n","before":"2027-01-01T00:00:01Z","until":"9999-12-31T23:59:59Z","copies":2})");
 }
 
-TEST_F(RevocationCallsTest, OneThatHasEndedIsRefused) {
-  EXPECT_FALSE(begin(R"({"jti":"a","until":"2026-12-31"})"));
-  EXPECT_EQ(answers_.at(0).status, 400);
+TEST_F(RevocationCallsTest, AMailAddressIsAlsoRevokedInLowerCase) {
+  EXPECT_EQ(begin(R"({"sub":"Lee@a.org","before":"2027-01-01"})").value().revocation.digest,
+            access::user_digest("Lee@a.org"));
+  const SendAck ack{kConn, 0, kDeletionsChannel, "ws1~00000000", 1, 1, 2};
+  EXPECT_TRUE(calls_.take(ack));
+  EXPECT_TRUE(answers_.empty());
+  EXPECT_EQ(calls_.take_further().at(0).revocation, (Revocation{access::user_digest("lee@a.org"), kNewYear}));
+  EXPECT_TRUE(calls_.take(ack));
+  EXPECT_EQ(answers_.at(0).status, 201);
+}
+
+TEST_F(RevocationCallsTest, NoneEnds) {
+  for (const char* body :
+       {R"({"jti":"a"})", R"({"jti":"a","until":"2026-12-31"})", R"({"jti":"a","until":"2028-01-01"})"})
+    EXPECT_EQ(begin(body).value().revocation.until_s, Revocation::kNever) << body;
 }
 
 TEST_F(RevocationCallsTest, OneThatWouldRefuseFutureTokensIsRefused) {
@@ -104,12 +112,12 @@ TEST_F(RevocationCallsTest, OneThatWouldRefuseFutureTokensIsRefused) {
   EXPECT_THAT(answers_.at(0).body, HasSubstr("15 minutes ahead"));
 }
 
-TEST_F(RevocationCallsTest, AtTheLimitOnlyRepeatsAreTaken) {
+TEST_F(RevocationCallsTest, AtTheLimitOnlyKnownNamesAreTaken) {
   const auto event = begin(R"({"jti":"a","until":"2028-01-01"})");
   ASSERT_TRUE(event);
   EXPECT_EQ(event->revocation.before_s, Revocation::kAllTokens);
-  known_.add(event->revocation, kNewYear);
-  EXPECT_TRUE(begin(R"({"jti":"a","until":"2028-01-01"})"));
+  known_.add(event->revocation);
+  EXPECT_TRUE(begin(R"({"jti":"a","before":"2027-01-01"})"));
   EXPECT_FALSE(begin(R"({"jti":"b","until":"2028-01-01"})"));
   EXPECT_EQ(answers_.at(0).status, 429);
 }

@@ -63,10 +63,10 @@ std::string token_in(const server::HttpResponse& answer) {
 /// A node's routes and revocations, without its core.
 class Node {
  public:
-  explicit Node(const AuthSettings& auth, std::size_t in_force_max = kRevocationsInForceMax)
+  explicit Node(const AuthSettings& auth, std::size_t names_max = kRevokedNamesMax)
       : tokens(std::make_shared<access::TokenChecker>(auth, known)),
         calls_(
-            *known, [this](ConnId, server::HttpResponse&& answer) { answer_ = std::move(answer); }, in_force_max) {
+            *known, [this](ConnId, server::HttpResponse&& answer) { answer_ = std::move(answer); }, names_max) {
     known->mark_complete();
   }
 
@@ -84,7 +84,7 @@ class Node {
     if (auto* answer = std::get_if<server::HttpResponse>(&action)) return *answer;
     if (const auto revoke = calls_.begin(service_request<RevocationCall>(std::move(action)), now_s)) {
       made.push_back(revoke->revocation);
-      known->add(revoke->revocation, now_s);
+      known->add(revoke->revocation);
       calls_.take(SendAck{kConn, 0, kDeletionsChannel, "ws1~00000000", 1, 1, 1});
     }
     return answer_;
@@ -181,7 +181,7 @@ TEST(SignInRoutes, TheLongestRoomGetsALinkOrARefusalButNoTokenThatFails) {
   EXPECT_THAT(ask('\1').body, HasSubstr("longer than 8192 bytes"));
 }
 
-TEST(SignInRoutes, WithoutTheSettingNothingIsSignedAndRevocationsAreAsGiven) {
+TEST(SignInRoutes, WithoutTheSettingNothingIsSigned) {
   Auth auth;
   const std::string ann = Node(auth).invite("ann");
   auth.sign_in.reset();
@@ -190,11 +190,33 @@ TEST(SignInRoutes, WithoutTheSettingNothingIsSignedAndRevocationsAreAsGiven) {
   EXPECT_EQ(node.call("POST", "/sign-in/renew", ann).status, 409);
   EXPECT_EQ(node.call("POST", "/sign-in", {}, {}, "ann").status, 409);
   EXPECT_EQ(node.call("GET", "/access", {}).body, R"({"auth":true,"sign_in":"off"})");
-  const std::string admin = app_token(kStart, 60, R"("channels":{"*":"admin"})");
-  EXPECT_EQ(node.call("POST", "/revocations", admin, R"({"sub":"bob","before":"2027-01-01"})").status, 400);
-  EXPECT_THAT(
-      node.call("POST", "/revocations", admin, R"({"sub":"bob","before":"2027-01-01","until":"2027-01-02"})").body,
-      HasSubstr("2027-01-02T00:00:00Z"));
+}
+
+TEST(SignInRoutes, ARevokedTokenStaysRefusedForItsWholeLife) {
+  Auth auth;
+  auth.sign_in.reset();
+  Node node(auth);
+  const std::string rights = R"("channels":{"*":"admin"})";
+  const std::string dated = app_token(kStart - 1, 9'000 * kDay, R"("sub":"bob",)" + rights);
+  const std::string undated = access::sign_token(R"({"aud":"inkmesh","exp":9000000000,"sub":"bob",)" + rights + '}',
+                                                 TokenAlgorithm::hs256, kSecret, "k1");
+  const std::string body = R"({"sub":"bob","before":"2027-01-01","until":"2027-01-02"})";
+  ASSERT_EQ(node.call("POST", "/revocations", app_token(kStart, 60, rights), body).status, 201);
+  node.now_s += 8'000 * kDay;
+  EXPECT_EQ(node.call("GET", "/access", dated).body, access::kRevoked);
+  EXPECT_EQ(node.call("GET", "/access", undated).body, access::kUndated);
+  EXPECT_NE(node.accepted(app_token(node.now_s, 60, R"("sub":"bob",)" + rights)), nullptr);
+}
+
+TEST(SignInRoutes, APersonAdministersHerListAlsoWithAnOlderToken) {
+  const Auth auth;
+  const std::string rights =
+      R"("channels":{")" + board_of("ann", "*") + R"(":"admin",")" + access::list_of("ann") + R"(":"write"})";
+  const auto right_with = [&](const std::string& claims) {
+    return Node(auth).accepted(app_token(kStart, 60, claims + rights))->rights->on(access::list_of("ann"));
+  };
+  EXPECT_EQ(right_with(R"("sub":"ann","inkmesh_sign_in":"invitation",)"), Right::admin);
+  EXPECT_EQ(right_with(R"("sub":"ann",)"), Right::write);
 }
 
 TEST(SignInRoutes, AccessTellsTheRightOfStrangersToOneDrawing) {
@@ -255,7 +277,7 @@ TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
     return node.link(token, channel, R"(,"reset":true)").status;
   };
   for (std::uint32_t i = 0; i < kResetsPerDay; ++i)
-    ASSERT_EQ(reset(ann, board_of("ann")), 201) << i;
+    ASSERT_EQ(reset(ann, board_of("ann", std::to_string(i))), 201) << i;
   EXPECT_EQ(reset(ann, board_of("ann", "other")), 429);
   EXPECT_NE(node.accepted(token_in(node.link(ann, board_of("ann")))), nullptr);
   EXPECT_EQ(reset(bob, board_of("bob")), 201);
@@ -267,7 +289,7 @@ TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
   EXPECT_EQ(node.call("POST", "/revocations", admin, R"({"sub":"ann","before":"2027-01-02"})").status, 201);
 }
 
-TEST(SignInRoutes, ALinkToARoomReachesItsHistoryOnlyIfItsMakerDoesAndWantsThat) {
+TEST(SignInRoutes, ALinkToARoomReachesItsHistoryOnlyIfItsMakerDoes) {
   const Auth auth;
   Node node(auth);
   const auto right_on_channel = [&](const std::string& claims, const std::string& more) {
@@ -276,19 +298,8 @@ TEST(SignInRoutes, ALinkToARoomReachesItsHistoryOnlyIfItsMakerDoesAndWantsThat) 
     return link->rights->on("yjs:a:20b");
   };
   EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", R"(,"keep_history":true)"), Right::write);
-  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", ""), Right::none);
+  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", ""), Right::write);
   EXPECT_EQ(right_on_channel(R"("rooms":{"*":"admin"})", R"(,"keep_history":true)"), Right::none);
-}
-
-TEST(SignInRoutes, ALinkWithANameStillKeepsTheHistory) {
-  const Auth auth;
-  Node node(auth);
-  const std::string link = token_in(node.link(node.invite("ann"), board_of("ann"), R"(,"keep_history":true)"));
-  const auto named =
-      node.accepted(token_in(node.call("POST", "/links", node.invite("bob"), R"({"link":")" + link + "\"}")));
-  ASSERT_NE(named, nullptr);
-  EXPECT_EQ(named->user->name, "bob");
-  EXPECT_TRUE(named->keeps_history);
 }
 
 // ---- any order of calls ---------------------------------------------------------------------------------------------
@@ -297,7 +308,6 @@ struct Place {
   std::string name;
   bool is_room;
   std::string owner;  ///< empty: nobody
-  Right of_owner = Right::admin;
 
   Channel drawing() const {
     return is_room ? yjs::drawing_of_room(name) : name;
@@ -337,7 +347,7 @@ class World {
       places_.push_back({"drawing_u::" + name + "a", false, user});
       places_.push_back({name + "a", true, user});
       places_.push_back({name + "a*b", true, user});
-      places_.push_back({access::list_of(user), false, user, Right::write});
+      places_.push_back({access::list_of(user), false, user});
       places_.push_back({"drawing_" + name.substr(0, 16), false, ""});
       places_.push_back({name + "a", false, ""});
     }
@@ -372,7 +382,7 @@ class World {
     for (const auto& from : nodes_) {
       for (const Revocation& revocation : std::exchange(from->made, {})) {
         for (const auto& to : nodes_)
-          to->known->add(revocation, to->now_s);
+          to->known->add(revocation);
       }
     }
     spread_s_ = now_s_;
@@ -412,7 +422,7 @@ class World {
     if (text.empty()) return;
     Held held{text, {}, user, {}, true, is_invited, node.now_s, is_invited ? longest(node) : node.now_s + 3'600};
     for (std::size_t i = 0; i < places_.size(); ++i) {
-      if (places_[i].owner == user) held.rights[i] = places_[i].of_owner;
+      if (places_[i].owner == user) held.rights[i] = Right::admin;
     }
     held.has_text_history = true;
     held_.push_back(held);
@@ -450,8 +460,7 @@ class World {
     const Place& place = places_[at];
     const Right right = pick<Right>({Right::read, Right::write});
     const std::string kind = place.drawing() + ' ' + std::string(name_of(right));
-    const bool has_news =
-        node.tokens->revoked_before(access::link_id(place.drawing(), right), node.now_s) >= reset_s_[kind];
+    const bool has_news = node.tokens->revoked_before(access::link_id(place.drawing(), right)) >= reset_s_[kind];
     // Without the news, only the clock orders two resets.
     const bool resets = below(3) == 0 && (has_news || node.now_s >= reset_s_[kind]);
     JsonWriter body;
@@ -502,13 +511,13 @@ class World {
     held_.push_back(held);
   }
 
-  /// The operator gives the `until` of his back end's tokens, or none.
+  /// Some operators give an `until` at which the tokens have not expired.
   void revoke(Node& node) {
     const bool of_id = below(4) == 0;
     const std::string name = of_id ? "laptop" : pick(users_);
     JsonWriter body;
     body.begin_object().member(of_id ? "jti" : "sub", name).member("before", config::format_time(node.now_s + 1));
-    if (of_id || below(2) == 0) body.member("until", config::format_time(node.now_s + 30 * kDay + 60));
+    if (below(2) == 0) body.member("until", config::format_time(node.now_s + 60));
     const std::string admin = app_token(node.now_s, 60, R"("channels":{"*":"admin"})");
     ASSERT_EQ(node.call("POST", "/revocations", admin, body.end_object().take()).status, 201);
     revoked_[name] = std::max(revoked_[name], node.now_s + 1);

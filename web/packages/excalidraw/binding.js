@@ -4,7 +4,7 @@ import { Hand } from './hand.js';
 import { Images } from './images.js';
 import { Overdue } from './overdue.js';
 import { People } from './people.js';
-import { keepsHistory, readClaims } from './rights.js';
+import { mayAdminister } from './rights.js';
 import { Scene, isBeingMade } from './scene.js';
 import { componentOf, isPartOf, keepElements } from './undo.js';
 import { Versions } from './versions.js';
@@ -502,10 +502,11 @@ export class ExcalidrawBinding {
     if (removes) void this.#expunge(removes);
   }
 
-  /** If this token must keep the history, the strokes stay hidden in the drawing until the page of somebody else finds them. */
+  /** Without the right `admin`, the strokes stay hidden in the drawing until the page of somebody else finds them. */
   async #expunge(removes) {
     const token = await this.#client['_token']?.get().catch(() => undefined);
-    if (!keepsHistory(readClaims(token))) this.#client.publish(this.#drawing.channel, undefined, { removes });
+    const { channel } = this.#drawing;
+    if (mayAdminister(token, channel)) this.#client.publish(channel, undefined, { removes });
   }
 
   #showPeople() {
@@ -542,6 +543,9 @@ export class ExcalidrawBinding {
   }
 
   #refused(publish, error) {
+    // Without a token, only nodes know whether #expunge() is allowed. The person can still draw.
+    if (error.code === 'forbidden' && Object.keys(publish.removes ?? {}).some((name) => name.endsWith('~expunged')))
+      return;
     this.#versions.refused(publish);
     this.#error = error.message;
     if (error.code === 'forbidden') this.readOnly = true;

@@ -11,8 +11,16 @@ export function mayWrite(token, channel) {
   return !channels || hasRight(channels, channel, ['write', 'admin']);
 }
 
-/** Whether nodes refuse permanent removals with a token that has these claims. @param {object} claims */
-export const keepsHistory = (claims) => claims['inkmesh_keep_history'] === true;
+/**
+ * The same for removing strokes permanently.
+ *
+ * @param {string | undefined} token
+ * @param {string} channel
+ */
+export function mayAdminister(token, channel) {
+  const { channels } = readClaims(token);
+  return !channels || hasRight(channels, channel, ['admin']);
+}
 
 /**
  * The content of a token, for the page only: nodes check it.

@@ -578,10 +578,10 @@ class Client:
             _check(name, value, "a string that is not empty")  # it would list everybody
         return self._nodes.call("GET", _target("/connections", **filters), self._retry_s)
 
-    def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float,
+    def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float | None = None,
                before: datetime.datetime | float | None = None) -> dict[str, Any]:
-        """Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
-        Both are datetimes, or seconds since 1970. A datetime without a time zone is local time.
+        """Ends the tokens of a user, or those with an id, that were issued before `before`: a datetime, or seconds since 1970.
+        A datetime without a time zone is local time. A revocation never ends, and `until` has no effect.
 
         `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all
         earlier tokens are revoked, and new ones are valid."""
@@ -589,7 +589,9 @@ class Client:
             raise ValueError("revoke() needs either sub or jti")
         next_second = int(time.time()) + 1
         body = {"jti" if sub is None else "sub": jti if sub is None else sub,
-                "before": _rfc3339("before", next_second if before is None else before), "until": _rfc3339("until", until)}
+                "before": _rfc3339("before", next_second if before is None else before)}
+        if until is not None:
+            body["until"] = _rfc3339("until", until)
         answer = self._nodes.call("POST", "/revocations", self._retry_s, body=lambda _: body)
         while before is None and (left_s := next_second - time.time()) > 0:
             time.sleep(left_s)

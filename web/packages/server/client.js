@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TIME, jsonOf, optionsOf, refuse } from './arguments.js';
+import { jsonOf, optionsOf, refuse } from './arguments.js';
 import * as calls from './calls.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
@@ -151,13 +151,13 @@ export class Client {
   }
 
   /**
-   * Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
+   * Ends the tokens of a user, or those with an id, that were issued before `before`. A revocation never ends.
    *
    * `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all earlier
    * tokens are revoked, and new ones are valid.
    *
-   * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
-   *   milliseconds since 1970.
+   * @param {{sub?: string, jti?: string, before?: Date | number, until?: Date | number}} tokens A number is in
+   *   milliseconds since 1970. `until` has no effect.
    * @param {...unknown} surplus
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
@@ -166,7 +166,7 @@ export class Client {
     const { sub, jti, until, before } = optionsOf(calls.REVOKE, tokens);
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
-    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: TIME(until, 'until') });
+    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until });
     const answer = await this.#nodes.call('/revocations', { method: 'POST', retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await sleep(nextSecond - Date.now());
     return answer;

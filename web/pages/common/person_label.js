@@ -5,8 +5,14 @@ import { signedInMark } from './signed_in_mark.js';
 /** @typedef {{name?: string, user?: string}} Person */
 /** @typedef {import('./texts.js').Texts} Texts */
 
-/** A page writes the name into its strokes, and only the user is from a node. So the user is shown where they differ. @param {Person} person */
-const otherUserOf = ({ name, user }) => (user === name ? undefined : user);
+/**
+ * A page writes the name into its strokes, and only the user is from a node. So the user is shown where they differ. Of the id that stands
+ * for a mail address, the beginning tells two people apart.
+ *
+ * @param {Person} person
+ */
+const otherUserOf = ({ name, user }) =>
+  user === name ? undefined : user?.replace(/^([0-9a-v]{6})[0-9a-v]{10}$/, '#$1');
 
 /**
  * The name, and the mark of somebody who has signed in. A long name is cut off, so that it cannot push the user out of sight.

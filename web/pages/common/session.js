@@ -76,6 +76,12 @@ export const isSignedOut = () => readSession().isSignedOut === true;
 /** The prefix in the name of a board, pad or text that a person has created; undefined for other names. @param {string} name */
 export const ownerOf = (name) => /^[0-9a-v]{16}-/.exec(name)?.[0];
 
+/** The `user` that others get for a token's `sub`: with single sign-on, nodes hide mail addresses. @param {string | undefined} sub */
+export function publicIdOf(sub) {
+  const person = currentPerson();
+  return person?.via === 'proxy' && person.id === sub && sub.includes('@') ? person.prefix.slice(0, -1) : sub;
+}
+
 /** @param {{kind: string, name: string}} place */
 export const isOwn = (place) => belongsTo(place, currentPerson()?.prefix);
 

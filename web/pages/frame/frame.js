@@ -23,7 +23,7 @@ import { keepForOffline } from '../common/offline.js';
 import { followPens } from '../common/pens.js';
 import { PensSwitch } from './pens_switch.js';
 import { PeoplePanel } from './people_panel.js';
-import { currentPerson, isSignedOut, ownerOf, watchPerson } from '../common/session.js';
+import { currentPerson, isSignedOut, ownerOf, publicIdOf, watchPerson } from '../common/session.js';
 import { SharePanel } from './share_panel.js';
 import { language } from '../common/texts.js';
 import '../common/theme.js';
@@ -98,7 +98,7 @@ export class Frame {
    */
   constructor(texts, place, credential, linkWith) {
     const { kind, name, token, stay } = place;
-    const claims = { sub: credential.named?.person.id, ...credential.claims };
+    const claims = { ...credential.claims, sub: publicIdOf(credential.claims.sub ?? credential.named?.person.id) };
     const start = `${homeAddress()}boards${stay ? '?stay=1' : ''}`;
     this.#texts = texts;
     this.#isText = kind === 'text';

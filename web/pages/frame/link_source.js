@@ -1,5 +1,4 @@
 // Which links a page can give to others, and what they allow.
-import { keepsHistory } from '../../packages/excalidraw/rights.js';
 import { callNodes, learnOtherNodes } from '../common/calls.js';
 import { rightsInWords } from './link_words.js';
 import { askAccess } from '../common/session.js';
@@ -60,8 +59,12 @@ export class LinkSource {
   /** Whether this person has the right `admin` on the drawing, and may remove things permanently. */
   get mayAdminister() {
     const credential = this.#credential;
-    const isAdmin = credential.allows(['admin']) || this.isEverybodyAdmin;
-    return Boolean(credential.owner) || (isAdmin && !keepsHistory(credential.claims));
+    return Boolean(credential.owner) || credential.allows(['admin']) || this.isEverybodyAdmin;
+  }
+
+  /** Whether to offer "Remove for good". A page without a token that may write more than strangers has it from a proxy, and cannot read it. */
+  get mayRemove() {
+    return this.mayAdminister || (!this.#credential.token && this.#anonymous !== 'write');
   }
 
   /** The token of the page's own link, if others may have it. */
@@ -94,7 +97,7 @@ export class LinkSource {
   async make(right, reset) {
     const credential = this.#credential;
     const token = await credential.strongest();
-    const fields = { right, ...(reset && { reset }), ...(right === 'write' && { keep_history: true }) };
+    const fields = { right, ...(reset && { reset }) };
     const body = JSON.stringify({ ...credential.drawing, ...fields });
     return (await (await callNodes('POST', 'links', { token, body, patienceMs: PATIENCE_MS })).json()).token;
   }

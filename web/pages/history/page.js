@@ -3,7 +3,6 @@ import { atMost } from '../common/at_most.js';
 import { element } from '../common/dom.js';
 import { colorOf } from '../common/look.js';
 import { watchTheme } from '../common/theme.js';
-import { keepsHistory } from '../../packages/excalidraw/rights.js';
 import { publishGone } from '../removal/gone.js';
 import { readHistory } from '../../packages/history/load.js';
 import { Panel } from './panel.js';
@@ -69,11 +68,9 @@ export class HistoryPage {
    * @param {KindOptions} kind
    */
   constructor(options, { today, kindOf, stepsOf, prepare, hasParts, describe }) {
-    const { title, texts, language, credential, makeRoom, frame } = options;
+    const { title, texts, language, makeRoom, frame } = options;
     const readOnly = options.readOnly || frame?.isWatching === true;
-    // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
-    const { owner, claims } = credential;
-    const mayRemove = Boolean(owner) || !('inkmesh_by' in claims || keepsHistory(claims));
+    const mayRemove = frame?.links.mayRemove === true;
     this.options = { ...options, readOnly };
     this.timeline = new Timeline({ prepare });
     this.#stepsOf = stepsOf ?? ((changes, names) => readSteps(changes, kindOf, names));

@@ -12,7 +12,7 @@ export class Gone {
 
   /**
    * Whether a stroke is one of them, which a page has drawn again that did not know it. Earlier strokes do not count: any writer can
-   * announce a removal, also one whose token must keep the history.
+   * announce a removal, also one who may not remove anything permanently.
    *
    * @param {{data: any, ts?: number}} stroke
    */
@@ -37,7 +37,7 @@ export class Gone {
    * Undo does not bring them back, and what other pages bring back is deleted again.
    *
    * @param {import('../../packages/client/inkmesh.js').Editor} drawing
-   * @param {() => boolean} mayRemove Whether this person may remove strokes permanently.
+   * @param {() => Promise<boolean>} mayRemove Whether the connection may remove strokes permanently.
    */
   watch(drawing, mayRemove) {
     const look = (strokes) => {
@@ -46,7 +46,7 @@ export class Gone {
       if (names.length > 0) drawing.forget((data) => this.has({ data }));
       const returned = (names.length > 0 ? drawing.strokes : strokes).filter((stroke) => this.has(stroke));
       for (const stroke of returned) stroke.ink = undefined; // it may have arrived with the announcement
-      if (returned.length > 0 && mayRemove()) this.#remove(drawing, returned);
+      if (returned.length > 0) void mayRemove().then((may) => may && this.#remove(drawing, returned));
     };
     look(drawing.strokes);
     drawing.on('arrived', look);

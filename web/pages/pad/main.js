@@ -6,7 +6,6 @@ import { iconButton } from '../common/dom.js';
 import { Frame } from '../frame/frame.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
-import { keepsHistory } from '../../packages/excalidraw/rights.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
 import { Hand } from './hand.js';
@@ -98,7 +97,11 @@ async function start() {
   boardLink.before(`${texts.hasShapes} `);
   boardLink.after(iconButton('close', texts.close));
   const status = new Status(words, drawing, frame, readOnly);
-  gone.watch(drawing, () => status.mayDraw && !keepsHistory(claims));
+  gone.watch(drawing, async () => {
+    if (!frame.links.access) await frame.links.learn();
+    const { hasNoAuth, isEverybodyAdmin } = frame.links;
+    return status.mayDraw && (credential.allows(['admin']) || (token ? hasNoAuth : isEverybodyAdmin));
+  });
   const view = new View();
   const tools = new Tools($('tools'));
   const hand = new Hand(drawing, view, () => (status.mayDraw ? tools.chosen : undefined), author);

@@ -2,6 +2,7 @@
 import { confirmAction, withProgress, withRetries } from '../common/dialog.js';
 import { element } from '../common/dom.js';
 import { sizeInWords } from '../common/full_words.js';
+import { publicIdOf } from '../common/session.js';
 import { language } from '../common/texts.js';
 import { readClaims } from '../common/token.js';
 import { personLabel } from '../common/person_label.js';
@@ -26,7 +27,11 @@ export async function makeRoom(texts, drawing) {
       await remover.read(signal);
       return listed;
     });
-    const self = { unsaved: drawing.unsaved(), user: readClaims(await drawing.token()).sub, now: Date.now() * 1_000 };
+    const self = {
+      unsaved: drawing.unsaved(),
+      user: publicIdOf(readClaims(await drawing.token()).sub),
+      now: Date.now() * 1_000,
+    };
     const plan = await choose(texts, planRoom(remover.timeline, sizes, self));
     if (plan) await withProgress(texts, texts.makeRoom, (progress) => remover.carryOut(plan, progress));
     return plan;

@@ -1,5 +1,5 @@
-// Removes strokes and files permanently. It uses HTTP, because the page's connection may have the token of a link, which must keep the
-// history, and because the person must learn whether it has worked.
+// Removes strokes and files permanently. It uses HTTP, because the page's connection may have the token of a link, which lacks the
+// right `admin`, and because the person must learn whether it has worked.
 import { InkmeshError } from '../../packages/client/errors.js';
 import { randomClient } from '../../packages/client/identity.js';
 import { splitRemoves } from '../../packages/client/number_ranges.js';
