@@ -45,7 +45,7 @@ void check_unused_body(std::string_view text, const wire::RequestFields& allowed
   text = text.substr(0, text.find_last_not_of(space) + 1).substr(text.find_first_not_of(space));
   if (text == "null" || text == "[]" || text == R"("")") return;
   const auto refuse = [&allowed](std::string_view name) {
-    const std::vector<std::string> names(allowed.names.begin(), allowed.names.end());
+    const std::vector<std::string> names = allowed.names.texts();
     throw BadRequest("the body has " + wire::shown_name(name) + ", but this request reads no body" +
                      (names.empty() ? "" : ". It takes " + joined(names) + " in the query"));
   };

@@ -20,7 +20,7 @@ namespace inkmesh::wire {
 namespace {
 
 /// A name in request_fields.h.
-using Field = std::string_view;
+using Field = const FieldName&;
 
 /// Plain decimal digits up to kNumberMax; nothing for a sign, a fraction, an exponent or more.
 std::optional<std::uint64_t> whole_number(const JsonSlice& slice) {
@@ -124,6 +124,9 @@ class Reader {
     std::string error = fields_.name_error(allowed);
     return error.empty() || fail(ErrorCode::bad_message, std::move(error));
   }
+  bool is(Field field, std::string_view json) const {
+    return fields_[field].text == json;
+  }
   bool has(Field field) const {
     return !fields_[field].absent();
   }
@@ -205,7 +208,9 @@ class Reader {
   bool channel_name(std::string& out) {
     const JsonSlice value = fields_["channel"];
     if (value.kind != JsonKind::string) return required("channel", "a string") && wrong("channel", "a string");
-    // Half of a surrogate pair is valid JSON, but no text.
+    out.assign(value.text.substr(1, value.text.size() - 2));
+    if (valid_client_channel(out)) return true;
+    // It may have escapes. Half of a surrogate pair is valid JSON, but no text.
     out = text_of(value).value_or(std::string());
     return valid_client_channel(out) || fail(ErrorCode::bad_channel, kChannelRule);
   }
@@ -274,7 +279,7 @@ class Reader {
 
  private:
   static std::string name(Field field) {
-    return std::string(field);
+    return std::string(std::string_view(field));
   }
 
   JsonFields fields_;
@@ -339,6 +344,8 @@ ParsedRequest read_as(Reader& in, const RequestFields& allowed) {
 
 ParsedRequest parse_request(std::string_view text) {
   Reader in(text);
+  // Most messages are publishes, and need no copy of their type.
+  if (in.good() && in.is("type", R"("publish")")) return read_as<Publish>(in, takes::kPublish);
   std::string type_name;
   if (!in.good() || !in.text("type", type_name)) return in.take_error();
   const std::string_view kind = type_name;

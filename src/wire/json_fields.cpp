@@ -1,5 +1,8 @@
 #include "wire/json_fields.h"
 
+#include <algorithm>
+#include <bitset>
+#include <new>
 #include <utility>
 
 #include "inkmesh/types.h"
@@ -14,12 +17,12 @@ JsonFields::JsonFields(std::string_view text) {
   for (const bool is_object = scanner.begin_object(); is_object && scanner.next_member(key);) {
     JsonSlice value;
     if (!scanner.value(value)) break;
-    const std::optional<std::string_view> plain = json_plain(key);
-    if (count_ == fields_.size()) continue;
-    if (plain) {
-      if (!is_free_name(*plain)) fields_[count_++] = {*plain, value};
-    } else if (std::string name = json_unescape(key).value_or(""); !is_free_name(name)) {
-      fields_[count_++] = {unescaped_names_.emplace_front(std::move(name)), value};
+    if (count_ == kFieldsMax) continue;
+    const std::string_view name = key.substr(1, key.size() - 2);
+    if (std::none_of(name.begin(), name.end(), [](char c) { return c == '\\'; })) {
+      if (!is_free_name(name)) new (&fields_[count_++]) Field{name, value};
+    } else if (std::string unescaped = json_unescape(key).value_or(""); !is_free_name(unescaped)) {
+      new (&fields_[count_++]) Field{unescaped_names_.emplace_front(std::move(unescaped)), value};
     }
   }
   if (scanner.too_deep()) {
@@ -31,15 +34,19 @@ JsonFields::JsonFields(std::string_view text) {
 }
 
 std::string JsonFields::name_error(const RequestFields& allowed) const {
+  std::bitset<2 * Names::kCountMax> seen;
   for (std::size_t index = 0; index < count_; ++index) {
-    const std::string_view name = fields_[index].name;
-    if (!allowed.names.has(name) && !allowed.unused.has(name)) return unknown_name("field", name, allowed.names);
-    if (index_of(name) != index) return "the request has " + std::string(name) + " twice";
+    const FieldName& name = fields_[index].name;
+    std::size_t place = allowed.names.index_of(name);
+    if (place == Names::kCountMax) place += allowed.unused.index_of(name);
+    if (place == seen.size()) return unknown_name("field", name, allowed.names);
+    if (seen[place]) return "the request has " + shown_name(name) + " twice";
+    seen[place] = true;
   }
   return {};
 }
 
-void JsonFields::clear(std::string_view name) {
+void JsonFields::clear(const FieldName& name) {
   if (const std::size_t index = index_of(name); index != count_) fields_[index].value = {};
 }
 

@@ -1,7 +1,6 @@
 // Splits the JSON object of a request into its fields: a WebSocket message, or the body of an HTTP request.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <forward_list>
 #include <optional>
@@ -28,32 +27,36 @@ class JsonFields {
   std::string name_error(const RequestFields& allowed) const;
 
   /// Absent if there is no such field.
-  JsonSlice operator[](std::string_view name) const {
+  JsonSlice operator[](const FieldName& name) const {
     const std::size_t index = index_of(name);
     return index == count_ ? JsonSlice{} : fields_[index].value;
   }
   /// Nothing: there is no field.
   std::optional<std::string_view> first_name() const {
-    return count_ == 0 ? std::nullopt : std::optional(fields_[0].name);
+    return count_ == 0 ? std::nullopt : std::optional<std::string_view>(fields_[0].name);
   }
   /// Makes the field's value absent.
-  void clear(std::string_view name);
+  void clear(const FieldName& name);
 
  private:
   struct Field {
-    std::string_view name;
+    FieldName name;
     JsonSlice value;
   };
 
-  std::size_t index_of(std::string_view name) const {
+  std::size_t index_of(const FieldName& name) const {
     std::size_t index = 0;
-    while (index < count_ && !Names::is_same(name, fields_[index].name))
+    while (index < count_ && !name.is(fields_[index].name))
       ++index;
     return index;
   }
 
   /// One more than any request may have, so if these are full, name_error() finds an error among them.
-  std::array<Field, 2 * Names::kCountMax + 1> fields_;
+  static constexpr std::size_t kFieldsMax = 2 * Names::kCountMax + 1;
+  // Only the first `count_` are initialized, because a publish has few, and clearing all would slow it.
+  union {
+    Field fields_[kFieldsMax];
+  };
   std::size_t count_ = 0;
   std::forward_list<std::string> unescaped_names_;
   std::string syntax_error_;

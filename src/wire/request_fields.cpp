@@ -1,11 +1,16 @@
 #include "wire/request_fields.h"
 
-#include <vector>
-
 #include "base/nearest_word.h"
 #include "base/text.h"
 
 namespace inkmesh::wire {
+
+std::vector<std::string> Names::texts() const {
+  std::vector<std::string> all;
+  for (const std::string_view name : *this)
+    all.emplace_back(name);
+  return all;
+}
 
 std::string shown_name(std::string_view name) {
   constexpr std::size_t random_bytes_min = 20;  // for 120 bits
@@ -24,7 +29,7 @@ bool is_free_name(std::string_view name) {
 }
 
 std::string unknown_name(const char* noun, std::string_view name, const Names& known) {
-  const std::vector<std::string> names(known.begin(), known.end());
+  const std::vector<std::string> names = known.texts();
   const std::string start = std::string("unknown ") + noun + " " + shown_name(name) + ": ";
   if (const std::string near = nearest(name, names); !near.empty()) return start + "did you mean " + near + "?";
   return start + "this request takes " + (names.empty() ? "none" : joined(names)) +

@@ -5,10 +5,37 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace inkmesh::wire {
+
+/// The name of a field. Each publish compares some dozens of them, so a short name is also packed into one number.
+class FieldName {
+ public:
+  // Implicit: a name stands for its text.
+  constexpr FieldName(std::string_view text = {}) : text_(text), packed_(std::min(text.size(), kPackedBytes + 1)) {
+    for (std::size_t at = 0; at < std::min(text.size(), kPackedBytes); ++at)
+      packed_ |= std::uint64_t{static_cast<unsigned char>(text[at])} << (8 * (at + 1));
+  }
+  constexpr FieldName(const char* text) : FieldName(std::string_view(text)) {}
+  FieldName(const std::string& text) : FieldName(std::string_view(text)) {}
+
+  constexpr operator std::string_view() const {
+    return text_;
+  }
+  bool is(const FieldName& other) const {
+    return packed_ == other.packed_ && (text_.size() <= kPackedBytes || text_ == other.text_);
+  }
+
+ private:
+  static constexpr std::size_t kPackedBytes = 7;
+
+  std::string_view text_;
+  std::uint64_t packed_;  ///< the size in the lowest byte, and then the first bytes of the text
+};
 
 /// A list of names, written with a space between them.
 class Names {
@@ -24,23 +51,26 @@ class Names {
     }
   }
 
-  const std::string_view* begin() const {
+  const FieldName* begin() const {
     return names_.data();
   }
-  const std::string_view* end() const {
+  const FieldName* end() const {
     return names_.data() + count_;
   }
-  bool has(std::string_view name) const {
-    return std::any_of(begin(), end(), [name](std::string_view own) { return is_same(own, name); });
+  /// kCountMax if the list lacks the name.
+  std::size_t index_of(const FieldName& name) const {
+    for (std::size_t index = 0; index < count_; ++index) {
+      if (names_[index].is(name)) return index;
+    }
+    return kCountMax;
   }
-
-  /// As ==, for an `own` that is not empty. The first letter saves most calls of memcmp().
-  static bool is_same(std::string_view own, std::string_view name) {
-    return own.size() == name.size() && own.front() == name.front() && own == name;
+  bool has(const FieldName& name) const {
+    return index_of(name) != kCountMax;
   }
+  std::vector<std::string> texts() const;
 
  private:
-  std::array<std::string_view, kCountMax> names_{};
+  std::array<FieldName, kCountMax> names_{};
   std::size_t count_ = 0;
 };
 

@@ -129,9 +129,7 @@ TEST(Routes, OpenApiHasExactlyTheirParametersAndFields) {
     }
     const bool is_json = allowed.form == Form::json;
     EXPECT_EQ(has_body, allowed.form != Form::query) << name;
-    EXPECT_THAT(is_json ? fields : parameters,
-                testing::UnorderedElementsAreArray(allowed.names.begin(), allowed.names.end()))
-        << name;
+    EXPECT_THAT(is_json ? fields : parameters, testing::UnorderedElementsAreArray(allowed.names.texts())) << name;
     EXPECT_THAT(is_json ? parameters : fields, testing::IsEmpty()) << name;
     EXPECT_TRUE(operation["responses"]["400"]) << name;
   }
