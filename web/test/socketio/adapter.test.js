@@ -386,3 +386,23 @@ test('a cluster with tokens', async (t) => {
   late.emit('event', 'with a later token');
   await arrived([client], 'with a later token');
 });
+
+test('with only `write`, old events are reported until a process with `admin` removes them', async (t) => {
+  const { cluster: guarded, issuer } = await startWithTokens('{}');
+  const { channel, options, errors } = new Application({ adapter: { retention: 1_000 } });
+  const emitters = [];
+  t.after(() => Promise.all(emitters.map((one) => one.close())).finally(() => guarded.stop()));
+  const [node] = guarded.nodes;
+  const emitWith = (right) => {
+    emitters.push(new Emitter({ discover: node.http, ...options, token: issuer.token({ [channel]: right }) }));
+    emitters.at(-1).emit('event', `sent with ${right}`);
+  };
+  emitWith('write');
+  await until('the remedy is named', () => errors.some((text) => /pile up.*`admin` on socket\.io/.test(text)));
+  emitWith('admin');
+  const headers = { authorization: `Bearer ${issuer.token({ [channel]: 'admin' })}` };
+  await until('the event is gone', async () => {
+    const answer = await fetch(`${node.http}/channels/${channel}/strokes?removed=1`, { headers });
+    return answer.ok && !(await answer.text()).includes('sent with write');
+  });
+});
