@@ -10,6 +10,7 @@ import { build } from 'esbuild';
 import { EditorWatch } from '../packages/excalidraw/editor_watch.js';
 import { blobOf } from '../packages/excalidraw/images.js';
 import { Overdue } from '../packages/excalidraw/overdue.js';
+import { readClaims } from '../packages/client/claims.js';
 import { mayWrite } from '../packages/excalidraw/rights.js';
 
 const web = fileURLToPath(new URL('..', import.meta.url));
@@ -129,10 +130,10 @@ test('the content of data: addresses is read without a request', async () => {
 
 test('a token that cannot be read is left to the nodes', () => {
   const token = (channels) => `x.${Buffer.from(JSON.stringify({ channels })).toString('base64url')}.x`;
-  const may = (channels) => mayWrite(token(channels), 'drawing_a');
+  const may = (channels) => mayWrite(readClaims(token(channels)), 'drawing_a');
   assert.deepEqual(
     [may({ drawing_a: 'read' }), may({ 'drawing_*': 'write' }), may({}), may({ drawing_b: 'admin' })],
     [...[false, true, false, false]],
   );
-  assert.deepEqual([mayWrite('opaque', 'drawing_a'), may(undefined)], [true, true]);
+  assert.deepEqual([mayWrite(readClaims('opaque'), 'drawing_a'), may(undefined)], [true, true]);
 });

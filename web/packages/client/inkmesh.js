@@ -16,3 +16,5 @@ export { openIdentity, randomClient } from './identity.js';
 export { InkmeshClient } from './inkmesh_client.js';
 export { open } from './open.js';
 export { sendLeftovers } from './closed_tabs.js';
+// For inkmesh-excalidraw.
+export { readClaims as _readClaims } from './claims.js';

@@ -1,3 +1,4 @@
+import { _readClaims as readClaims } from 'inkmesh-client';
 import { EditorWatch } from './editor_watch.js';
 import { removesOf, storedSinceGone, withoutGone } from './elements.js';
 import { Hand } from './hand.js';
@@ -506,7 +507,7 @@ export class ExcalidrawBinding {
   async #expunge(removes) {
     const token = await this.#client['_token']?.get().catch(() => undefined);
     const { channel } = this.#drawing;
-    if (mayAdminister(token, channel)) this.#client.publish(channel, undefined, { removes });
+    if (mayAdminister(readClaims(token), channel)) this.#client.publish(channel, undefined, { removes });
   }
 
   #showPeople() {

@@ -3,40 +3,21 @@
 /**
  * Whether a token allows drawing in a channel. True if it cannot be read: a node will say why.
  *
- * @param {string} token
+ * @param {{channels?: Record<string, string>}} claims Of the token.
  * @param {string} channel
  */
-export function mayWrite(token, channel) {
-  const { channels } = readClaims(token);
+export function mayWrite({ channels }, channel) {
   return !channels || hasRight(channels, channel, ['write', 'admin']);
 }
 
 /**
  * The same for removing strokes permanently.
  *
- * @param {string | undefined} token
+ * @param {{channels?: Record<string, string>}} claims
  * @param {string} channel
  */
-export function mayAdminister(token, channel) {
-  const { channels } = readClaims(token);
+export function mayAdminister({ channels }, channel) {
   return !channels || hasRight(channels, channel, ['admin']);
-}
-
-/**
- * The content of a token, for the page only: nodes check it.
- *
- * @param {string | undefined} token
- * @returns {{sub?: string, name?: string, color?: string, exp?: number, channels?: Record<string, string>,
- *     rooms?: Record<string, string>}}
- */
-export function readClaims(token) {
-  try {
-    const base64 = token.split('.')[1].replaceAll('-', '+').replaceAll('_', '/');
-    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes)) ?? {};
-  } catch {
-    return {}; // there is none, or nodes will refuse it
-  }
 }
 
 /**

@@ -1,10 +1,10 @@
 'use client';
 import { useCallback, useEffect, useMemo, useReducer, useRef, useState } from 'react';
-import { open, randomClient } from 'inkmesh-client';
+import { _readClaims as readClaims, open, randomClient } from 'inkmesh-client';
 import { ExcalidrawBinding } from './binding.js';
 import { EditorSlot } from './editor_slot.js';
 import { TEXTS } from './notices.js';
-import { mayWrite, mayWriteWithoutToken, readClaims } from './rights.js';
+import { mayWrite, mayWriteWithoutToken } from './rights.js';
 
 /**
  * All options of `open()` of inkmesh-client, and:
@@ -191,7 +191,7 @@ function useMayDraw(channel, token, client) {
   useEffect(() => {
     if (isControlled && !token) mayWriteWithoutToken(client.state.url, channel).then(setMayEverybody);
   }, [isControlled, client, token, channel]);
-  return useMemo(() => (token ? mayWrite(token, channel) : mayEverybody), [token, channel, mayEverybody]);
+  return useMemo(() => (token ? mayWrite(readClaims(token), channel) : mayEverybody), [token, channel, mayEverybody]);
 }
 
 /** "Open" would replace the drawing for everybody. */
