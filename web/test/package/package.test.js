@@ -145,8 +145,9 @@ export async function main(store: Store): Promise<string> {
   (await mesh.history('drawing_x')).visible().map(({ op }) => op.toFixed());
   await addChanges(store, [{ id: 'id', deleted: true }]);
   await mesh.follow(store, { onError: (error, row?: Row) => error instanceof CallError && error.code + row?.key });
-  // @ts-expect-error
   await mesh.revoke({ sub: 'ann' });
+  // @ts-expect-error
+  await mesh.revoke({ sub: 'ann', before: true });
   return mesh.token({ channels: { drawing_x: 'read' } });
 }
 `;
