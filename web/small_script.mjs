@@ -4,9 +4,12 @@ import { minify } from 'terser';
 /** Members that only the library's own modules use. In the script they have names of one or two letters. None may be that of a
  * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
-  'accepted ask busy bytes channelDeleted connected disconnected dueAt entries failed failedAt given ' +
-  'isCancelled latest learn leave order pump ranked receive refuse refused renew ' +
-  'resolve sent setAtMost setNext shape stop store transitMs unauthorized versions watchPresence welcome written';
+  'accepted addedAt adopt arrived ask begun busy bytes channelDeleted check connected deliver disconnected doubt ' +
+  'drop dueAt entries fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess isLive ' +
+  'isLoaded isOn isRefusal isRemoved isSilent latest learn leave network numbered numbers order park parked polls ' +
+  'previous pump ranked receive refuse refused renew resolve restMs run sent setAtMost setNext settle shape ' +
+  'silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf versions ' +
+  'watchPresence way welcome worse written';
 
 /**
  * A module as one small script for a script tag. It is shorter than what esbuild alone makes of it, by about 8 % when compressed.

@@ -166,7 +166,10 @@ test('page() fills its number from short pages, past nodes that are dead', async
 
 test('a call that asks for earlier strokes never returns the newest ones', async () => {
   const { client } = await open(() => json(200, { strokes: [4], cursor: { a: 4 }, more: false, complete: true }));
-  await assert.rejects(client.history('chat', /** @type {any} */ ({ last: 1, before: 'a' })).next(), /page\(\)/);
+  await assert.rejects(
+    client.history('chat', /** @type {any} */ ({ last: 1, before: 'a' })).next(),
+    /unknown option before/,
+  );
   client.close();
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { Drawing, open } from '../packages/client/inkmesh.js';
+import { Drawing, Editor, InkmeshClient, open } from '../packages/client/inkmesh.js';
 import { FakeCluster } from './support/fake_cluster.mjs';
 
 let cluster;
@@ -78,5 +78,34 @@ test('an address without a protocol or a path works, and one that is no list', a
     drawing.draw('abc');
     await drawing.once('arrived');
     drawing.client.close();
+  }
+});
+
+test('an unknown option or an impossible value throws, with the nearest known name', async () => {
+  const options = { discover: discover(), WebSocket };
+  await assert.rejects(open('drawing_options', { ...options, presense: true }), /presense, nearest: presence/);
+  await assert.rejects(open('drawing_options', { ...options, last: 50 }), /unknown option last/);
+  const { client } = await open('drawing_options', { ...options, x_own: 1 });
+  try {
+    for (const [call, message] of [
+      [() => new InkmeshClient({ ...options, tokn: 'secret' }), /^unknown option tokn, nearest: token$/],
+      [() => new Editor(client, 'a', { prepair() {} }), /nearest: prepare/],
+      [() => client.subscribe('a', { curser: {} }), /nearest: cursor/],
+      ...[10_001, '5', -1, 1.5, NaN, null].map((last) => [() => client.subscribe('a', { last }), /^last must be/]),
+      ...[Date.now(), 1_798_761_600, new Date()].map((since) => [
+        () => client.subscribe('a', { since }),
+        /^since must/,
+      ]),
+      [() => client.publish('a', 1, { remove: {} }), /nearest: removes/],
+      [() => client.rename({ colour: 'red' }), /nearest: color/],
+      [() => client.history('a', { since: 0 }).next(), /unknown option since/],
+      [() => client.page('a', { last: 1, befor: 'b' }), /nearest: before/],
+    ]) {
+      await assert.rejects(async () => call(), { name: 'TypeError', message });
+    }
+    assert.deepEqual(client.waiting, []);
+    client.subscribe('a', { cursor: null, since: undefined, last: 10_000, live: false });
+  } finally {
+    client.close();
   }
 });

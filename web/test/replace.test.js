@@ -20,7 +20,7 @@ class People {
     this.joined = (this.joined + 1) % urls.length;
     const inkmesh = new InkmeshClient({ client, clock, WebSocket, urls, ...options });
     await inkmesh.ready;
-    const editor = new Editor(inkmesh, CHANNEL, options);
+    const editor = new Editor(inkmesh, CHANNEL);
     await settle();
     return editor;
   }

@@ -60,7 +60,7 @@ const REFUSED = [
     [/^rooms must/, "rooms=['a']", "rooms: new Map([['a', 'read']])"],
     [/nodes accept 8192/, "own='x' * 6100", "own: 'x'.repeat(6100)"],
   ].map(([message, python, js]) => [message, `mesh.token(channels=rights, ${python})`, `mesh.token({ channels: rights, ${js} })`]),
-  [/positional|support expiresIn/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { expiresIn: 60, algorithm: "HS256" })'],
+  [/positional|one argument, and no expiresIn/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { expiresIn: 60, algorithm: "HS256" })'],
 
   ...[
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
@@ -70,16 +70,20 @@ const REFUSED = [
     [/issuedBefore/, 'until=2e9, issuedBefore=1e9', 'until: 2e12, issuedBefore: 1e12'],
     [/^until must/, 'until=3600', 'until: 3_600_000'],
     [/^until must/, 'until=1e6 * time()', 'until: 1000 * Date.now()'],
-    [/argument 'channel'|support channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
+    [/^unknown option channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
   ].map(([message, python, js]) => [message, `mesh.revoke(sub='u', ${python})`, `mesh.revoke({ sub: 'u', ${js} })`]),
 
   ...['ifMatch', 'if_none_match', 'dryRun', 'ttl']
     .map((name) => [new RegExp(name), `mesh.publish('a', 1, ${name}=1)`, `mesh.publish('a', 1, { ${name}: 1 })`]),
-  [/expectedSeq/, "mesh.publish('a', 1, expectedSeq=0)", "mesh.publish('a', 1, { id: 7, expectedSeq: 0 })"],
+  [/expectedSeq/, "mesh.publish('a', 1, expectedSeq=0)", "mesh.publish('a', 1, { expectedSeq: 0 })"],
+  [/remove, nearest: removes/, "mesh.publish('a', 1, remove={})", "mesh.publish('a', 1, { id: undefined, remove: {} })"],
+  [/curser, nearest: cursor/, "mesh.history('a', curser={})", "mesh.history('a', { curser: {} })"],
+  [/prefx, nearest: prefix/, "mesh.follow(store(), prefx='a')", "mesh.follow(store, { prefx: 'a' })"],
+  [/^partial must/, "mesh.document('a', partial=[])", "mesh.document('a', { partial: [] })"],
   [/JSON/, "mesh.publish('a', 1, removes={'o': {(1, 1)}})", "mesh.publish('a', 1, { removes: new Map([['o', [[1, 1]]]]) })"],
   [/channel or room must/, 'mesh.history(7)', 'mesh.history(7)'],
   [/since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1, limit: 5 })"],
-  ...[['True', 'true'], ['-1', '-1'], ['secret', 'secret'], ["' '", "' '"], ['[5]', '[5]'], ['datetime.now()', 'new Date()'], ['1e999', 'Infinity']]
+  ...[['True', 'true'], ['-1', '-1'], ['1.5', '1.5'], ['secret', 'secret'], ["' '", "' '"], ['[5]', '[5]'], ['datetime.now()', 'new Date()'], ['1e999', 'Infinity']]
     .map(([python, js]) => [/^last must/, `mesh.history('a', last=${python})`, `mesh.history('a', { last: ${js} })`]),
   [/^before must.*with last/, "mesh.history('a', before='b')", "mesh.history('a', { before: 'b' })"],
   [/^before must.*without a cursor/, "mesh.history('a', last=5, before='b', cursor={})", "mesh.history('a', { last: 5, before: 'b', cursor: {} })"],
@@ -90,44 +94,44 @@ const REFUSED = [
   [/^since must/, "mesh.events('a', since=secret)"],
   [/only one of/, "mesh.events('a', last=0, live=True)"],
   [/^stop must/, "mesh.events('a', stop=60)"],
-  [/positional|as \{ cursor/, "mesh.history('a', {'ws1~a': 1})", "mesh.history('a', { 'ws1~a': 1 })"],
+  [/positional|unknown option ws1/, "mesh.history('a', {'ws1~a': 1})", "mesh.history('a', { 'ws1~a': 1 })"],
   [/^prefix must/, "list(mesh.documents(('a', 'b')))", "mesh.documents({ prefix: 'a' }).next()"],
   [/after/, "mesh.channels('a', after='b')", "mesh.channels('a', { after: 'b' })"],
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
   [/^user must/, "mesh.connections(user='')", "mesh.connections({ user: '' })"],
-  [/usr|list everybody/, "mesh.connections(usr='u')", "mesh.connections({ usr: 'u' })"],
+  [/usr, nearest: user/, "mesh.connections(usr='u')", "mesh.connections({ usr: 'u' })"],
   ...["{ client: 'c', op: 1, reason: 'r' }", "{ channel: 'a', origin: 'ws1~a', seq: 1 }", "{ 'ws1~a': [[1, 1]] }", '[1]']
-    .map((strokes) => [/positional|to remove strokes/, "mesh.delete('a', [1])", `mesh.delete('a', ${strokes})`]),
-  [/positional|^the filter must/, "mesh.connections('u')", "mesh.connections('u')"],
+    .map((strokes) => [/positional|only one argument/, "mesh.delete('a', [1])", `mesh.delete('a', ${strokes})`]),
+  [/positional|^options must/, "mesh.connections('u')", "mesh.connections('u')"],
   [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
   [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1', force: true })"],
   [/user/, "mesh.delete('a', user='u')", "mesh.delete('a', { user: 'u' })"],
   [/before/, "mesh.delete('a', before=0)", "mesh.delete('a', { before: 0 })"],
   [/permanent/, "mesh.delete('a', permanent='false')", "mesh.delete('a', { permanent: 'false' })"],
   ...['olderThan', 'before', 'ifEmpty', 'dry_run', 'soft', 'expectedVersion']
-    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', title: 'A', ${name}: '1' })`]),
+    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', ${name}: '1' })`]),
 
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
   [/^store/, 'mesh.follow(store(later))', 'mesh.follow({ transaction: true })'],
   [/^(stop|signal) must/, 'mesh.follow(store(), stop=60)', 'mesh.follow(store, { signal: 60 })'],
   [/^changes must/, "add_changes(store(), {'changes': []})", 'addChanges(store, { changes: [] })'],
   [/^changes must/, "add_changes(store(), [{'id': 'a', 'deleted': '0'}])", "addChanges(store, [{ id: 'a', deleted: '0' }])"],
-  [/positional|options of addChanges/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
+  [/positional|^options must/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
 
   [/either exp or ttl/, 'mesh.token(rooms=rights, exp=2e9, ttl_s=60)', 'mesh.token({ rooms: rights, exp: 2e9, ttlS: 60 })'],
   [/^partial must/, "mesh.history('a', partial=secret)", "mesh.history('a', { partial: secret })"],
   [/^retry\w+ must/, "Client(url, retry_s='5s').close()", "new Client(url, { retryMs: '5s' })"],
   [/^room\w+ must/, 'mesh.follow(store(), feed=False, until_idle=True, room_of=later)', "mesh.follow(store, { signal: AbortSignal.abort(), roomOf: new Map() })"],
-  [/support timeout,/, undefined, 'new Client(url, { timeout: 5 })'],
-  [/support until_idle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
-  [/^the options of new Client/, undefined, 'new Client(url, secret)'],
+  [/timeout, nearest: timeout(_s|Ms)/, 'Client(url, timeout=5)', 'new Client(url, { timeout: 5 })'],
+  [/until_idle, nearest: untilIdle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
+  [/^options must/, undefined, 'new Client(url, secret)'],
   [/^ca must/, undefined, "new Client(url, { ca: 'ca.pem' })"],
 ];
 
 /** What the request contains, the call in Python, and the call in JavaScript. */
 const HONOURED = [
   [/^\/documents\/b /, "Client(url, token=mesh.token('', channels=rights, room='b', exp=2e9, expires_at='May')).delete(room='b')",
-    "new Client(url, { token: mesh.token({ sub: '', channels: rights, room: 'b', exp: 2e9, expiresAt: 'May' }) }).delete({ room: 'b', title: 'B' })"],
+    "new Client(url, { token: mesh.token({ sub: '', channels: rights, room: 'b', exp: 2e9, expiresAt: 'May' }) }).delete({ room: 'b' })"],
   [/"before":"2026-12-01T08:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
     "mesh.revoke(sub='u', jti=None, until=2e9, before=datetime.fromisoformat('2026-12-01T10:00+02:00'))",
     "mesh.revoke({ sub: 'u', jti: null, until: new Date(2e12), before: '2026-12-01T10:00+02:00' })"],
@@ -136,8 +140,8 @@ const HONOURED = [
   [/^\/connections\?user=0 /, 'mesh.connections(user=0, room=None)', 'mesh.connections({ user: 0, room: null, other: undefined })'],
   [/"op":9007199254740991/, "mesh.publish('a', 1, op=2 ** 53 - 1)", "mesh.publish('a', 1, { op: 2 ** 53 - 1 })"],
   [/cursor=%7B%22o%22%3A1%7D /, `mesh.history('a', cursor='{"o":1}')`,
-    "mesh.history('a', { strokes: [], visible() {}, cursor: { o: 1 }, version: '1', complete: true })"],
-  [/^\/documents\/a /, "mesh.delete(room=b'a')", "mesh.delete({ id: '1', channel: 'yjs:a', room: 'a', version: '1', ts: 1 })"],
+    "mesh.history('a', { cursor: { o: 1 }, x_own: 1 })"],
+  [/^\/documents\/a /, "mesh.delete(room=b'a')", "mesh.delete({ room: 'a' })"],
   [/"before":"2026-12-01T09:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
     "mesh.revoke(sub='u', until='2000000000', before=datetime(2026, 12, 1, 10))", "mesh.revoke({ sub: 'u', until: '2000000000000', before: '2026-12-01T10:00' })"],
 ];
@@ -197,12 +201,8 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
   });
 }
 
-it("JavaScript is silent about the application's own records, and the arguments of map()", async (test) => {
-  const row = "{ id: 7, channel: 'a', room: 'a', user: 'u', ts: 1, type: 'note', data: 1, version: 3, limit: 5, timeout: 9, since: 2020, last: 4, ttl: 1 }";
-  const { results, stderr } = await evaluate(test, 'JavaScript', [
-    `new Client(url, { ...${row}, secret })`, `mesh.publish('a', 1, ${row})`, `mesh.history('a', ${row})`, `mesh.connections(${row})`,
-    `mesh.revoke({ ...${row}, sub: 'u', until: 2e12, before: 1e12 })`, `mesh.delete(${row})`, `mesh.delete('a', ${row})`,
-    "Promise.all(['a', 'b'].map(mesh.history, mesh))", "Promise.all(['a', { room: 'b' }].map(mesh.delete, mesh))",
-  ]);
-  assert.deepEqual([results.filter(({ error }) => error), stderr], [[], '']);
+it('JavaScript takes a received stroke as the options of publish()', async (test) => {
+  const stroke = "{ type: 'stroke', channel: 'a', origin: 'ws1~a', seq: 1, ts: 2, client: 'ann', op: 3, user: 'u', data: 4 }";
+  const { sent } = await evaluate(test, 'JavaScript', [`mesh.publish('b', 4, ${stroke})`]);
+  assert.match(sent[0], /{"retry":true,"client":"ann","op":3,"data":4}$/);
 });

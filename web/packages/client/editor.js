@@ -2,6 +2,7 @@ import { Drawing, addNumbers, newShape, shapeIn, shapeOf } from './drawing.js';
 import { Emitter } from './emitter.js';
 import { InkmeshError } from './errors.js';
 import { splitRemoves } from './number_ranges.js';
+import { checkOptions } from './options.js';
 
 const STEPS_MAX = 200;
 
@@ -88,13 +89,15 @@ export class Editor extends Emitter {
    */
   constructor(client, channel, options = {}) {
     super();
-    const { presence, prepare = () => {}, restore = ({ data }) => data, copy } = options;
+    const { _listenFirst, ...own } = /** @type {typeof options & {_listenFirst?: Function}} */ (options);
+    checkOptions(own, 'presence prepare restore copy');
+    const { presence, prepare = () => {}, restore = ({ data }) => data, copy } = own;
     this.channel = channel;
     this.client = client;
     this.#prepare = prepare;
     this.#restore = restore;
     this.subscription = client.subscribe(channel, { presence, cursor: copy?.cursor });
-    /** @type {any} */ (options)._listenFirst?.(this.subscription); // for open()
+    _listenFirst?.(this.subscription); // for open()
     this.subscription.on('strokes', (strokes) => this.#arrived(strokes));
     this.subscription.on('reset', () => this.#reset());
     this.subscription.on('deleted', () => this.#deleted());

@@ -8,6 +8,7 @@ import { Fallback } from './fallback.js';
 import { socketOverHttp } from './http_socket.js';
 import { randomClient } from './identity.js';
 import { NodeList, httpUrl, webSocketUrl } from './node_list.js';
+import { CLIENT_OPTIONS, checkOptions } from './options.js';
 import { DATA_BYTES_MAX, Outbox, SLOWEST } from './outbox.js';
 import { Owner } from './owner.js';
 import { Subscription } from './subscription.js';
@@ -106,6 +107,8 @@ export class InkmeshClient extends Emitter {
     ...internal
   }) {
     super();
+    const { _owner: owner, _memory: memory = storage, _loaded: loaded, ...unknown } = /** @type {any} */ (internal);
+    checkOptions(unknown, CLIENT_OPTIONS);
     /** This client's name on strokes, signals and presence. With access control, a node makes it longer. */
     this.client = checkName(client, 52);
     /** The most bytes of `data` as JSON. */
@@ -133,7 +136,6 @@ export class InkmeshClient extends Emitter {
     this._fallback = new Fallback(this, fallback !== false && socketOverHttp(WebSocket, { fetch, clock }, fallback));
     /** @internal */
     this._token = new TokenSource(token, this);
-    const { _owner: owner, _memory: memory = storage, _loaded: loaded } = /** @type {any} */ (internal);
     /** @internal Our pages know the person, and name her in the option `_owner`. */
     this._owner = new Owner(this, owner, memory);
     /** @internal */
@@ -204,6 +206,7 @@ export class InkmeshClient extends Emitter {
    */
   subscribe(channel, options = {}) {
     checkChannel(channel);
+    checkOptions(options, 'cursor since last live presence');
     if (!this.#channels.has(channel)) this.#channels.set(channel, new Channel(channel, this));
     return new Subscription(channel, options, this.#channels.get(channel));
   }
@@ -237,7 +240,9 @@ export class InkmeshClient extends Emitter {
    *     copies?: number, duplicate?: boolean, removed?: boolean}>}}
    * @throws {InkmeshError} `too_large`, `bad_message`, `bad_channel`
    */
-  publish(channel, data, { removes, replace = true } = {}) {
+  publish(channel, data, options = {}) {
+    checkOptions(options, 'removes replace');
+    const { removes, replace = true } = options;
     return this._publish(channel, {
       data,
       removes,
@@ -302,8 +307,9 @@ export class InkmeshClient extends Emitter {
    *
    * @param {{name?: string, color?: string}} look
    */
-  rename({ name, color }) {
-    this.#look = { name, color };
+  rename(look) {
+    checkOptions(look, 'name color');
+    this.#look = { ...look };
     if (this._connection.phase !== 'stopped') this._connection.connect();
   }
 
@@ -387,9 +393,11 @@ export class InkmeshClient extends Emitter {
    *     `strokes`. At the end it returns `{complete}`, which is false if strokes may be missing.
    */
   async *history(channel, after = {}) {
-    const { removed, last, cursor: given, ...origins } = after; // no origin has these names
-    if (last && /** @type {any} */ (origins).before) throw new InkmeshError('bad_message', 'before needs page()');
-    let cursor = given ?? (last === undefined && (removed ? {} : origins));
+    /** @type {Record<string, any>} */
+    const options = Object.keys(after).some((name) => name.includes('~')) ? { cursor: after } : after;
+    checkOptions(options, 'cursor last removed');
+    const { removed, last } = options;
+    let cursor = options.cursor ?? (last === undefined && {});
     for (;;) {
       const start = cursor ? { cursor: JSON.stringify(cursor) } : { last: `${last}` };
       const query = new URLSearchParams({ ...start, ...(removed && { removed: '1' }) });
@@ -409,7 +417,9 @@ export class InkmeshClient extends Emitter {
    *     cursor?: Record<string, number>}>} The visible strokes in painting order. `before` is null if there are no earlier ones.
    *     Only the newest page has a `cursor`, for subscribe().
    */
-  async page(channel, { last, before }) {
+  async page(channel, options) {
+    checkOptions(options, 'last before');
+    let { last, before } = options;
     const query = new URLSearchParams({ last: `${last}`, ...(before ? { before } : { plain: '1' }) });
     const page = await this.#http(`${pathOf(channel)}/strokes?${query}`, json);
     last -= page.strokes.length;

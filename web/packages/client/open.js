@@ -4,6 +4,7 @@ import { Drawing } from './drawing.js';
 import { Editor } from './editor.js';
 import { openIdentity } from './identity.js';
 import { InkmeshClient } from './inkmesh_client.js';
+import { CLIENT_OPTIONS, checkOptions } from './options.js';
 
 // After a change, the copy is renewed; earlier when the page is hidden, or the connection begins or ends.
 const COPY_MS = 2_000;
@@ -37,7 +38,9 @@ const COPY_LENGTH_MAX = 10_000_000; // characters. Larger drawings have no copy
  * @param {OpenOptions} [options]
  * @returns {Promise<Editor<T>>} Its `client` is a new InkmeshClient, for further channels. Close that to end the connection.
  */
-export async function open(channel, { user, layer, ...options } = {}) {
+export async function open(channel, given = {}) {
+  checkOptions(given, `${CLIENT_OPTIONS} user layer presence prepare restore`);
+  const { user, layer, presence, prepare, restore, ...options } = given;
   const { storage: kept, client, release } = await openIdentity(user, channel);
   const connect = options.urls ? options : { discover: globalThis.location?.origin, ...options };
   const outside = {
@@ -66,7 +69,7 @@ export async function open(channel, { user, layer, ...options } = {}) {
   await inkmesh.ready;
   // The copy listens before the editor: what that emits may make the application close the client.
   const _listenFirst = (subscription) => mayKeepCopy && keepCopy(subscription, inkmesh, storage, isOwn, copy);
-  const editor = new Editor(inkmesh, channel, { ...options, copy, _listenFirst });
+  const editor = new Editor(inkmesh, channel, { presence, prepare, restore, copy, _listenFirst });
   editor.subscription.on('refused', warn);
   inkmesh.on('state', ({ phase }) => phase === 'stopped' && release?.());
   setTimeout(() => editor.emit('changed', 0)); // for listeners that the application adds now: there may be strokes already

@@ -15,6 +15,7 @@ import bisect
 import contextlib
 import dataclasses
 import datetime
+import difflib
 import enum
 import functools
 import hashlib
@@ -34,11 +35,13 @@ import ssl
 import threading
 import time
 import urllib.parse
-from typing import Any, Callable, ContextManager, Generator, Iterable, Iterator, Protocol
+from typing import Any, Callable, ContextManager, Generator, Iterable, Iterator, Protocol, TypeVar, cast
 
 __all__ = ["Client", "Document", "Error", "Event", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
 
 _log = logging.getLogger("inkmesh")
+
+_Call = TypeVar("_Call", bound=Callable[..., Any])
 
 _NOTHING: Any = object()
 _EMPTY_VERSION = "0" * 16  # of a drawing or document without strokes
@@ -173,6 +176,20 @@ def _check(name: str, is_valid: object, expected: str) -> None:
         raise ValueError(f"{name} must be {expected}")
 
 
+def _names_nearest_option(call: _Call) -> _Call:
+    """Python before 3.13 names an unknown keyword argument, but not the nearest known one."""
+    known = [name for name in inspect.signature(call).parameters if name != "self"]
+
+    @functools.wraps(call)
+    def checked(*arguments: Any, **options: Any) -> Any:
+        for name in options:
+            if name not in known:
+                raise TypeError(f"unknown option {name}, nearest: {difflib.get_close_matches(name, known, 1, 0)[0]}")
+        return call(*arguments, **options)
+
+    return cast(_Call, checked)
+
+
 @functools.lru_cache(maxsize=None)  # bounded, because the texts contain only names from this file
 def _warn_once(text: str) -> None:
     _log.warning("%s", text)  # warnings.warn() would raise under -W error
@@ -181,6 +198,7 @@ def _warn_once(text: str) -> None:
 def _flag(name: str, value: Any) -> bool:
     """Environment variables, forms and some databases have only strings."""
     value = value.value if isinstance(value, enum.Enum) else value.decode("latin-1") if isinstance(value, bytes) else value
+    _check(name, not isinstance(value, (list, tuple, set, dict)), "true or false")
     word = value.strip().lower() if isinstance(value, str) else "1" if value else "0"
     is_off = word in ("", "0", "false", "f", "no", "n", "off", "none", "null", "undefined")
     _check(name, is_off or word in ("1", "true", "t", "yes", "y", "on"), "true or false")
@@ -202,7 +220,7 @@ def _duration(name: str, value: Any, default_s: float, max_s: float = _YEAR_S) -
 def _whole(name: str, value: Any, expected: str) -> int | None:
     if value is None or value is False or value == "":
         return None
-    _check(name, value is not True and 0 <= _number(value) < 2**53, expected)
+    _check(name, value is not True and 0 <= _number(value) < 2**53 and _number(value) % 1 == 0, expected)
     return int(_number(value))
 
 
@@ -398,6 +416,7 @@ class Client:
     tls        for https with a certificate authority of your own
     """
 
+    @_names_nearest_option
     def __init__(self, nodes: str | Iterable[str], *, secret: str | bytes | None = None, key_id: str | None = None,
                  audience: str = "inkmesh", token: str | Callable[[], str] | None = None, timeout_s: float = 20,
                  retry_s: float = 30, tls: ssl.SSLContext | None = None) -> None:
@@ -449,6 +468,7 @@ class Client:
             raise ValueError(f"the token has {len(token)} bytes, but nodes accept {_TOKEN_BYTES_MAX}: grant a prefix such as team7:*")
         return token
 
+    @_names_nearest_option
     def publish(self, channel: str, data: Any = _NOTHING, *, removes: dict[str, list[list[int]]] | None = None,
                 replace: bool = True, client: str = "backend", op: int | None = None) -> dict[str, Any]:
         """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
@@ -464,6 +484,7 @@ class Client:
         return self._nodes.call("POST", f"/channels/{_part(channel)}/strokes", self._retry_s,
                                 body=lambda is_repeat: {**stroke, "retry": is_repeat or op is not None})
 
+    @_names_nearest_option
     def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, before: str | None = None,
                 partial: bool = False) -> History:
         """All strokes of a drawing, or those after a cursor.
@@ -511,6 +532,7 @@ class Client:
             if not page["more"]:
                 return History(strokes, page["cursor"], page["version"], page["complete"], page.get("before"))
 
+    @_names_nearest_option
     def events(self, channel: str, *, cursor: dict[str, int] | None = None, since: datetime.datetime | int | None = None,
                last: int | None = None, live: bool = False, stop: threading.Event | None = None) -> Generator[Event, None, None]:
         """Follows a channel: its stored strokes, an Event without a stroke, and then new strokes. Each entry of the log comes once, in
@@ -534,6 +556,7 @@ class Client:
             start = {"cursor": dict(cursor) if isinstance(cursor, dict) else cursor}
         return _Stream(self._nodes, f"/channels/{_part(channel)}/events", start, stop or threading.Event()).run(self._retry_s)
 
+    @_names_nearest_option
     def document(self, room: str, *, version: str | None = None, partial: bool = False) -> Document:
         """A document of Yjs. `version`: that of the caller's copy. With `partial`, an incomplete read is no Error."""
         # Also as an ETag. Any other version, such as that of the caller's own record, differs from the document's.
@@ -550,10 +573,12 @@ class Client:
         headers = {"If-None-Match": f'W/"{version}"'} if version else {}
         return self._nodes.call("GET", f"/documents/{_part(room)}", retry_s, read, headers=headers)
 
+    @_names_nearest_option
     def channels(self, prefix: str = "") -> Iterator[dict[str, Any]]:
         """All drawings, by name: {id, channel, version, ts, size}."""
         return self._list("/channels", prefix, self._retry_s)
 
+    @_names_nearest_option
     def documents(self, prefix: str = "") -> Iterator[dict[str, Any]]:
         """All documents: {id, channel, room, version, ts, size}. `room` is None for a name that is too long or not UTF-8."""
         return self._list("/documents", prefix, self._retry_s)
@@ -570,6 +595,7 @@ class Client:
             page = self._nodes.call("GET", _target(path, prefix=_name("prefix", prefix or ""), after=page["after"]), retry_s, read)
             yield from page["entries"]
 
+    @_names_nearest_option
     def connections(self, *, channel: str | None = None, room: str | None = None, user: str | None = None) -> dict[str, Any]:
         """{connections, total, complete}, with up to 200 connections."""
         given = {"channel": channel, "room": room, "user": user}
@@ -578,6 +604,7 @@ class Client:
             _check(name, value, "a string that is not empty")  # it would list everybody
         return self._nodes.call("GET", _target("/connections", **filters), self._retry_s)
 
+    @_names_nearest_option
     def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float | None = None,
                before: datetime.datetime | float | None = None) -> dict[str, Any]:
         """Ends the tokens of a user, or those with an id, that were issued before `before`: a datetime, or seconds since 1970.
@@ -597,6 +624,7 @@ class Client:
             time.sleep(left_s)
         return answer
 
+    @_names_nearest_option
     def delete(self, channel: str | None = None, *, room: str | None = None) -> None:
         """Deletes a drawing or a document permanently. Its name can never be used again."""
         if (channel is None) == (room is None):
@@ -604,6 +632,7 @@ class Client:
         target = f"/documents/{_part(room or '')}" if channel is None else f"/channels/{_part(channel)}"
         self._nodes.call("DELETE", target, self._retry_s)
 
+    @_names_nearest_option
     def follow(self, store: Store, *, prefix: str = "", feed: bool = True, from_now: bool = False, until_idle: bool = False,
                every_s: float = 1, stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
                on_error: Callable[[Exception, Row | None], None] | None = None) -> None:
@@ -839,6 +868,7 @@ class SqliteStore:
                 in self.db.execute(f"SELECT * FROM inkmesh_rows WHERE {condition}", values)]
 
 
+@_names_nearest_option
 def add_changes(store: Store, changes: Iterable[dict[str, Any]], *, reset: bool = False) -> None:
     """Stores entries, such as those of a webhook, as work for follow(). `reset`: also has it compare all rows with the lists."""
     entries = list(changes)

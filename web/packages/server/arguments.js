@@ -1,16 +1,8 @@
-// Checks what callers pass. A wrong type, or an option that a call would not honour, is a TypeError.
+// Checks what callers pass. A wrong type, or an unknown option, is a TypeError.
 // Errors and warnings name the argument but never show its value, which may be a secret in the wrong place.
+import { checkOptionName } from '../client/options.js';
 
-/**
- * @typedef {(value: any, name: string) => any} Kind Returns what a value means, or undefined for the default. It may throw.
- *
- * @typedef {object} Rules What a call makes of the fields of its options. The lists also match in snake case.
- * @property {string} call
- * @property {Record<string, Kind>} [options]
- * @property {Record<string, Kind>} [ambiguousOptions] Records have such fields too. So they count only if all fields are listed here.
- * @property {string[]} [refused] The call would not do what these ask for.
- * @property {string[]} [ambiguous] The same, but records have such fields too. So they are refused only if all fields are listed here.
- */
+/** @typedef {(value: any, name: string) => any} Kind Returns what a value means, or undefined for the default. It may throw. */
 
 /** Seconds that are taken for milliseconds give a time in 1970, and so does a duration. */
 const YEAR_1971_MS = Date.UTC(1971, 0);
@@ -59,7 +51,9 @@ export const ANY = (value) => value;
 
 /** @type {Kind} */
 export const FLAG = (value, name) =>
-  typeof value === 'string' && isOn(value) && !YES.test(value) ? refuse(name, 'true or false') : isOn(value);
+  typeof value === 'object' || (typeof value === 'string' && isOn(value) && !YES.test(value))
+    ? refuse(name, 'true or false')
+    : isOn(value);
 
 /** @type {Kind} */
 export const FUNCTION = (value, name) =>
@@ -85,7 +79,7 @@ export function TIME(value, name) {
 export function COUNT(value, name) {
   if (value === false || value === '') return undefined;
   const count = ['number', 'string', 'bigint'].includes(typeof value) ? Number(String(value).trim() || NaN) : NaN;
-  return count >= 0 && count < 2 ** 53 ? Math.floor(count) : refuse(name, 'a number of strokes');
+  return Number.isSafeInteger(count) && count >= 0 ? count : refuse(name, 'a number of strokes');
 }
 
 /** @type {Kind} A prefix or a filter. False, as from `isAdmin && name`, is none. */
@@ -101,43 +95,30 @@ export function TABLE(value, name) {
     : value || undefined;
 }
 
-/** @param {string} name */
-export const camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
-
-/** For these fields, 0 and 'false' ask for nothing either. For others they are values, as in `before: 0`. */
-const OFF_AT_ZERO = ['dryRun', 'soft', 'ifEmpty', 'ifNotExists', 'ephemeral', 'removed', 'since', 'after', 'ttl'];
-
-/** @param {string} name @param {any} value */
-const asks = (name, value) =>
-  OFF_AT_ZERO.includes(name) ? isOn(value) : ![undefined, null, false, ''].includes(value);
-
 /**
- * Programs pass their own records as options, and `map()` passes an index. So what the rules do not list is ignored.
- *
- * @param {Rules} rules
+ * @param {Record<string, Kind>} kinds The options of a call.
  * @param {any} given
+ * @param {string[]} [unused] Further names that are allowed.
  * @returns {Record<string, any>} Without the options that are null or undefined.
  */
-export function optionsOf(rules, given) {
-  const { call, options = {}, ambiguousOptions = {}, refused = [], ambiguous = [] } = rules;
-  if (given === true || (typeof given === 'string' && given)) refuse(`the options of ${call}`, 'an object');
-  if (!given || !['object', 'function'].includes(typeof given)) return {};
+export function optionsOf(kinds, given, unused = []) {
+  if (!given) return {};
+  if (classOf(given) !== 'Object') refuse('options', 'an object');
+  for (const name of Object.keys(given)) {
+    if (given[name] !== undefined && !unused.includes(name)) checkOptionName(name, Object.keys(kinds));
+  }
+  const read = Object.entries(kinds).map(([name, kind]) => [
+    name,
+    (given[name] ?? null) === null ? undefined : kind(given[name], name),
+  ]);
+  return Object.fromEntries(read.filter(([, value]) => value !== undefined));
+}
 
-  const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
-  const listed = [Object.keys(ambiguousOptions), refused, ambiguous].flat();
-  const isRecord = others.some((name) => !listed.includes(camelCase(name)));
-  for (const name of others) {
-    const isIn = (/** @type {string[]} */ list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
-    if (isIn(refused) || (!isRecord && isIn(ambiguous)))
-      throw new TypeError(`${call} does not support ${name}, and would do something else without it`);
-  }
-  const read = {};
-  const meant = Object.entries(ambiguousOptions).filter(([name]) => !isRecord && others.includes(name));
-  for (const [name, kind] of [...Object.entries(options), ...meant]) {
-    const value = given[name] === undefined || given[name] === null ? undefined : kind(given[name], name);
-    if (value !== undefined) read[name] = value;
-  }
-  return read;
+/** A call that ignored a further argument would do something other than what it asks. @param {string} call @param {unknown[]} surplus */
+export function refuseSurplus(call, surplus) {
+  if (surplus.every((value) => value === undefined)) return;
+  const names = classOf(surplus[0]) === 'Object' ? Object.keys(surplus[0]) : [];
+  throw new TypeError(`${call} takes only one argument${names.length > 0 ? `, and no ${names.join(', ')}` : ''}`);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jsonOf, optionsOf, refuse } from './arguments.js';
+import { jsonOf, optionsOf, refuseSurplus } from './arguments.js';
 import * as calls from './calls.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
@@ -59,7 +59,8 @@ export class Client {
    */
   token(claims, ...surplus) {
     if (!this.#signer) throw new TypeError('token() needs a client with a secret');
-    return signToken(claims, this.#signer, surplus[0]);
+    refuseSurplus('token()', surplus);
+    return signToken(claims, this.#signer);
   }
 
   /**
@@ -74,7 +75,7 @@ export class Client {
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
   async publish(channel, data, options) {
-    const { removes, replace = true, client = 'backend', op } = optionsOf(calls.PUBLISH, options);
+    const { removes, replace = true, client = 'backend', op } = optionsOf(calls.PUBLISH, options, calls.RECEIVED);
     const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     const isVersion = replace && data !== undefined && removes !== undefined;
     // The caller may change `data` between two attempts.
@@ -96,7 +97,6 @@ export class Client {
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {
-    if (calls.hasOrigins(options)) refuse('a cursor', 'passed as { cursor }');
     const given = optionsOf(calls.HISTORY, options);
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
@@ -121,7 +121,7 @@ export class Client {
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   channels(prefix = '', ...surplus) {
-    optionsOf(calls.LIST, surplus[0]);
+    refuseSurplus('channels()', surplus);
     return readList(this.#nodes, '/channels', { prefix, retryMs: this.#retryMs });
   }
 
@@ -133,7 +133,7 @@ export class Client {
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   documents(prefix = '', ...surplus) {
-    optionsOf(calls.LIST, surplus[0]);
+    refuseSurplus('documents()', surplus);
     return readList(this.#nodes, '/documents', { prefix, retryMs: this.#retryMs });
   }
 
@@ -142,11 +142,7 @@ export class Client {
    * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
    */
   async connections(filter) {
-    if (filter && typeof filter !== 'object') refuse('the filter', 'an object such as { user }');
     const given = optionsOf(calls.CONNECTIONS, filter);
-    const asks = Object.values(filter ?? {}).some(Boolean);
-    if (asks && !Object.keys(calls.CONNECTIONS.options).some((name) => name in filter))
-      refuse('the filter', 'a channel, room or user, because connections() would list everybody');
     return this.#nodes.call(withQuery('/connections', given), { retryMs: this.#retryMs });
   }
 
@@ -162,7 +158,7 @@ export class Client {
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
   async revoke(tokens, ...surplus) {
-    optionsOf(calls.AFTER_REVOKE, surplus[0]);
+    refuseSurplus('revoke()', surplus);
     const { sub, jti, until, before } = optionsOf(calls.REVOKE, tokens);
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
@@ -180,12 +176,8 @@ export class Client {
    * @returns {Promise<void>}
    */
   async delete(name, ...surplus) {
-    if (typeof name !== 'string') optionsOf(calls.DELETE, name);
-    if (calls.namesStrokes(surplus[0]))
-      throw new TypeError('delete() deletes everything: to remove strokes, call publish() with { removes }');
-    const isItsRecord = Object.values(surplus[0] ?? {}).includes(typeof name === 'string' ? name : name?.room);
-    optionsOf(isItsRecord ? calls.DELETE : calls.DELETE_OPTIONS, surplus[0]);
-    const path = typeof name === 'string' ? channelPath(name) : documentPath(name?.room);
+    refuseSurplus('delete()', surplus);
+    const path = typeof name === 'string' ? channelPath(name) : documentPath(optionsOf(calls.DELETE, name).room);
     await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
   }
 

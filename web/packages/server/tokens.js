@@ -1,7 +1,6 @@
 // Signs tokens. One that nodes would refuse is reported here, because otherwise only a user's page would see the error.
 import { createHmac } from 'node:crypto';
-import { TABLE, YEAR_10000_MS, camelCase, isBytes, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
-import { TOKEN } from './calls.js';
+import { TABLE, YEAR_10000_MS, isBytes, jsonOf, refuse, warnOnce } from './arguments.js';
 
 const TOKEN_BYTES_MAX = 8192;
 const DEFAULT_TTL_S = 3600;
@@ -60,6 +59,9 @@ function checkClaims(claims) {
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
 }
 
+/** @param {string} name */
+const camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
+
 /** @param {Record<string, unknown>} given */
 function checkNames(given) {
   const has = (/** @type {string} */ ours) => ours in given || (ours === 'ttlS' && 'exp' in given);
@@ -85,10 +87,9 @@ function expiryOf(ttlS, now) {
 /**
  * @param {Record<string, any>} wanted The claims, and `ttlS`.
  * @param {{key: Uint8Array, keyId?: string, audience: string}} signer
- * @param {unknown} options What the caller has passed after the claims, as other libraries take it.
  * @returns {string}
  */
-export function signToken(wanted, { key, keyId, audience }, options) {
+export function signToken(wanted, { key, keyId, audience }) {
   const fields = Object.entries({ ...wanted, ttlS: wanted?.ttlS });
   const given = Object.fromEntries(
     fields.filter(([name, value]) => (OURS.includes(name) ? (value ?? undefined) : value) !== undefined),
@@ -98,7 +99,6 @@ export function signToken(wanted, { key, keyId, audience }, options) {
   const { ttlS, ...own } = given;
   const now = Math.floor(Date.now() / 1000);
   const claims = { aud: audience, iat: now, exp: own.exp ?? expiryOf(ttlS, now), ...own };
-  optionsOf(TOKEN, options);
   checkClaims(JSON.parse(JSON.stringify(claims)));
   const signed = [{ alg: 'HS256', typ: 'JWT', kid: keyId }, claims]
     .map((part) => Buffer.from(jsonOf(part)).toString('base64url'))

@@ -170,7 +170,7 @@ export class Sharing {
     const copy = random.pick(this.#copies);
     const starts = [{}, { cursor: copy?.cursor }, { isEditor: true }, { isEditor: true, copy }];
     if (this.#hasTimedStarts && !this.#isWriting)
-      starts.push({ live: true }, { last: random.whole(0, 5) }, { since: random.whole(1, this.#drawn) }, { last: -1 });
+      starts.push({ live: true }, { last: random.whole(0, 5) }, { since: random.whole(1, this.#drawn) });
     return { ...random.pick(starts), presence: random.next() < 0.3 };
   }
 
