@@ -5,11 +5,11 @@ import { minify } from 'terser';
  * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
   'accepted addedAt adopt arrived ask begun busy bytes channelDeleted check connected deliver disconnected doubt ' +
-  'drop dueAt entries fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess isLive ' +
-  'isLoaded isOn isRefusal isRemoved isSilent latest learn leave network numbered numbers order park parked polls ' +
-  'previous pump ranked receive refuse refused renew resolve restMs run sent setAtMost setNext settle shape ' +
-  'silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf versions ' +
-  'watchPresence way welcome worse written';
+  'drop drops dueAt end entries fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess ' +
+  'isLive isLoaded isOn isRefusal isRemoved isSilent latest learn leave network numbered numbers order park parked ' +
+  'polls previous pump ranked receive refuse refused removeCopies renew resolve restMs run sent setAtMost setNext ' +
+  'settle shape silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf ' +
+  'versions watchPresence way welcome worse written';
 
 /**
  * A module as one small script for a script tag. It is shorter than what esbuild alone makes of it, by about 8 % when compressed.
@@ -23,7 +23,8 @@ export async function smallScript(entry, name) {
   const { outputFiles } = await build({ ...options, entryPoints: [entry], mangleProps: /^_/, write: false });
   // An object with the exports needs less than the getters that esbuild makes for the format `iife`.
   const [, body, names] = outputFiles[0].text.match(/^([^]*)export\{(.*)\};\s*$/);
-  const exported = names.replace(/([\w$]+) as (\w+)/g, '$2:$1');
+  // Those that begin with _ are for our other packages, which do not use this script.
+  const exported = names.replace(/,?[\w$]+ as _\w+/g, '').replace(/([\w$]+) as (\w+)/g, '$2:$1');
   // One keyword for all variables is compressed better.
   const script = `var ${name}=(()=>{${body.replace(/\bvar /g, 'let ')}return{${exported}}})();`;
   const properties = {
@@ -43,5 +44,9 @@ export async function smallScript(entry, name) {
     },
     mangle: { properties },
   });
+  for (const [, builtIn, member] of code.matchAll(/\b(Object|Promise|Array|Number|Math|JSON|Date)\.([\w$]+)/g)) {
+    if (!(member in globalThis[builtIn]))
+      throw new Error(`INTERNAL has the name of a member of ${builtIn} that the library uses`);
+  }
   return code;
 }

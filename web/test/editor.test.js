@@ -163,7 +163,7 @@ test('undo and erase survive a reload before the ack', async () => {
   before.editor.undo();
   before.editor.erase([before.editor.strokes[1]]);
   before.client.close();
-  const { node, visible } = await editing({ storage, open: false });
+  const { node, visible } = await editing({ storage });
   assert.deepEqual(visible(), []);
   await node.open(...[1, 2, 3].map((seq) => stroke(A, seq)), { ...stroke(A, 4), client: 'ann', op: 1 });
   assert.deepEqual(visible(), [1, 3]);

@@ -152,7 +152,8 @@ export class Feed {
     const fields = { ...QUERIES[way], ...start };
     // Distant nodes confirm a round trip later that nothing is missing. A poll reports that only when its wait ends.
     if (fields.once && this.#complete === false) fields.wait = 1;
-    const query = new URLSearchParams(Object.entries(fields).filter(([, value]) => (value ?? null) !== null));
+    for (const name in fields) fields[name] ?? delete fields[name];
+    const query = new URLSearchParams(fields);
     const call = (this.#call = new HttpCall(link.network, way === STREAM ? HELD_MS : SILENCE_MS));
     call.restMs = call.silenceMs;
     /** @type {Partial<Reading>} */

@@ -10,11 +10,11 @@
  *     drawing.undo();
  */
 export { Drawing, compareStrokes } from './drawing.js';
-export { Editor } from './editor.js';
 export { InkmeshError } from './errors.js';
-export { openIdentity, randomClient } from './identity.js';
 export { InkmeshClient } from './inkmesh_client.js';
-export { open } from './open.js';
+export { Editor } from './editor.js';
+export { openIdentity, randomClient } from './identity.js';
 export { sendLeftovers } from './closed_tabs.js';
+export { open } from './open.js';
 // For inkmesh-excalidraw.
 export { readClaims as _readClaims } from './claims.js';

@@ -42,7 +42,7 @@ export class TokenSource {
     ++this.#replaced;
   }
 
-  /** @returns {Promise<Token>} Rejects if the function fails. */
+  /** @returns {Token | Promise<Token>} Rejects if the function fails. */
   get() {
     const now = this.#inkmesh._clock.now();
     if (now >= this.#usableUntil) {
@@ -84,7 +84,7 @@ export class TokenSource {
     const replaced = this.#replaced;
     const token = typeof given === 'function' ? await given() : given;
     const reconnect = () => {
-      this.#token = Promise.resolve(token);
+      this.#token = token;
       this.#usableUntil = this.#inkmesh._clock.now() + UNUSED_MS;
       this.#inkmesh._connection.connect();
     };
