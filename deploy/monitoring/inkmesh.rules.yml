@@ -172,7 +172,7 @@ groups:
         expr: inkmesh_store_used_bytes / inkmesh_store_capacity_bytes >= 0.9
         labels: {severity: critical}
         annotations:
-          summary: "The store of {{ $labels.instance }} is full: it refuses new strokes"
+          summary: "The store of {{ $labels.instance }} is full: it refuses new strokes, first those of large drawings"
           description: "Free disk space, or raise storage.map_size."
       - alert: InkmeshStoreFullSoon
         expr: inkmesh_store_full_in_seconds < 7 * 86400

@@ -266,15 +266,15 @@ struct DamageFound {
   std::vector<ReadDone::Damaged> damaged;
 };
 
-/// The strokes that a nearly full store refuses. It always accepts deletions of channels.
+/// The strokes that a nearly full store refuses (store/common/store_fill.h). It always accepts deletions of channels.
 struct StoreFill {
-  bool refuse_publishes = false;  ///< with data: 90 % is used, without the history
-  bool refuse_removals = false;   ///< publishes without data: 95 % is used, without the history
-  bool drop_history = false;      ///< 80 % is used: the history makes room
+  bool refuse_publishes = false;        ///< with data
+  bool refuse_removals = false;         ///< publishes without data
+  std::uint64_t drawing_bytes_max = 0;  ///< larger drawings take no additions; 0: there is room for all
 
   friend bool operator==(const StoreFill& a, const StoreFill& b) {
     return a.refuse_publishes == b.refuse_publishes && a.refuse_removals == b.refuse_removals &&
-           a.drop_history == b.drop_history;
+           a.drawing_bytes_max == b.drawing_bytes_max;
   }
 };
 

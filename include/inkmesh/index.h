@@ -50,7 +50,6 @@ struct Upkeep {
   bool has_duplicates = false;       ///< some stroke has the (client, op) of another one
   std::uint64_t expiry_ms = 0;       ///< when it is looked at for its KeepRule; 0: not planned
   std::uint64_t history_ms = 0;      ///< the same for its history
-  std::uint64_t history_from = 0;    ///< when its oldest part went there, as WitnessedTime::minutes(); 0: not known
   std::uint64_t added_recently = 0;  ///< strokes, of channels with a limit for their number
 
   /// The time of the next look. Nothing: none is planned.
@@ -59,8 +58,8 @@ struct Upkeep {
     return expiry_ms + history_ms == 0 ? std::nullopt : std::optional(expiry_ms + history_ms);
   }
   friend bool operator==(const Upkeep& a, const Upkeep& b) {
-    return std::tie(a.has_duplicates, a.expiry_ms, a.history_ms, a.history_from, a.added_recently) ==
-           std::tie(b.has_duplicates, b.expiry_ms, b.history_ms, b.history_from, b.added_recently);
+    return std::tie(a.has_duplicates, a.expiry_ms, a.history_ms, a.added_recently) ==
+           std::tie(b.has_duplicates, b.expiry_ms, b.history_ms, b.added_recently);
   }
 };
 

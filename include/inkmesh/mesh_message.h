@@ -397,6 +397,9 @@ struct Unfit {};
 
 /// A home tells the size of a drawing that is or was at its limit. See core/clients/size_limits.h.
 struct SizeReport {
+  /// As `bytes`: the sender's store is nearly full, and has no room for a drawing of that size.
+  static constexpr std::uint64_t kNoRoom = kNumberMax;
+
   Channel drawing;
   std::uint64_t bytes = 0;
 };

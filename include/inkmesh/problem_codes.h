@@ -76,7 +76,7 @@
   X(nodes_given_up, note, "Strokes may be missing, because nodes were given up in the last 30 days.", "If a disk turns up, run `inkmesh retire` on its server.") \
   X(removed_node_running, note, "A node that was removed is still running.", "Run `inkmesh retire` on its server.") \
   X(store_filling, note, "The store is 70 % full, or will be full within a week. The text names its largest drawings.", "Delete those that are not needed, set `size_limits`, or give the store more space.") \
-  X(history_trimmed, note, "The store has dropped erased strokes early, for lack of space.", "Give the store more space.") \
+  X(history_trimmed, note, "Before the upgrade, the store dropped erased strokes early. Now it would refuse strokes instead.", "Give the store more space, or lower `history_days`.") \
   X(cursors_ahead, note, "Readers had strokes that no node has, and were told to start over.", "None after a restore. Otherwise check whether a disk was rolled back, and restore a newer backup.") \
   X(loopback_for_clients, note, "The node listens for clients only on a loopback address.", "None if a proxy runs on the same machine. Otherwise use another address.") \
   X(open_to_all, note, "Everybody who reaches a client port can read and write all drawings.", "Set up `auth`, unless you want this.") \

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/size_text.h"
 #include "core/parts.h"
 #include "inkmesh/problem_codes.h"
 
@@ -499,7 +500,7 @@ void Core::Parts::on_woken(ChannelLog& log, bool is_changed) {
 
 void Core::Parts::advance_passes() {
   if (replication.resume_offers()) due.wake_changed_again();
-  due.advance({replication.has_room(), compaction.has_room() && deletions.has_room()}, compaction.drops_history());
+  due.advance({replication.has_room(), compaction.has_room() && deletions.has_room()});
   search.advance();
   list_change.advance();
 }
@@ -516,7 +517,7 @@ ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
 }
 
 void Core::Parts::on(const StoreFill& event) {
-  compaction.drop_history(event.drop_history);
+  size_limits.set_room(event.drawing_bytes_max);
   if (!publisher.set_store_fill(event)) return;
   const char* const cause = "room in the store";
   if (event.refuse_removals) {
@@ -524,7 +525,11 @@ void Core::Parts::on(const StoreFill& event) {
                       "the store is over 95 % full: publishes and removals are refused, deletions continue");
   } else if (event.refuse_publishes) {
     turn.log_repeated(Severity::error, cause,
-                      "the store is over 90 % full: publishes are refused, removals and reads continue");
+                      "the store is over 93 % full: publishes are refused, removals and reads continue");
+  } else if (event.drawing_bytes_max != 0) {
+    turn.log_repeated(Severity::error, cause,
+                      "the store is over 90 % full: additions to drawings of more than " +
+                          size_text(event.drawing_bytes_max) + " are refused");
   } else {
     turn.log_repeated(Severity::info, cause, "the store has free space again: publishes are accepted");
   }

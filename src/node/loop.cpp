@@ -290,11 +290,7 @@ void Loop::serve_waiting_clients(std::uint64_t until_us) {
 
 void Loop::take_answers(std::uint64_t until_us) {
   if (answers_.empty()) parts_.inbox.take_answers(answers_.refill());
-  take(answers_, until_us, [this](Event&& event) {
-    if (const auto* const fill = std::get_if<StoreFill>(&event))
-      disk_watch_.note_fill(*fill, parts_.store.usage(), now_.wall_us);
-    step(std::move(event));
-  });
+  take(answers_, until_us, [this](Event&& event) { step(std::move(event)); });
 }
 
 void Loop::take_mail(std::uint64_t until_us) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "store/common/store_fill.h"
 
 namespace inkmesh::store {
 namespace {
@@ -18,12 +19,6 @@ constexpr std::size_t kGroupStrokesMax = 16'384;
 constexpr std::size_t kLargeGroupBytes = std::size_t{256} << 10;
 constexpr std::size_t kLargeGroupStrokes = 128;
 
-// Publishes and removals are refused above such a part of the capacity, without the history, and accepted again when 2 % less are used.
-constexpr std::uint64_t kPublishesPercent = 90;
-constexpr std::uint64_t kRemovalsPercent = 95;
-/// Above this part the history makes room.
-constexpr std::uint64_t kHistoryPercent = 80;
-constexpr std::uint64_t kFreedPercent = 2;
 /// Without publishes there may be no commit after which the fill is checked.
 constexpr std::chrono::seconds kFillCheckInterval{1};
 /// For this long a node may confirm strokes to files that were deleted or replaced.
@@ -191,7 +186,7 @@ void StoreThreads::write_loop() {
 bool StoreThreads::next_group(std::vector<Write>& group) {
   group.clear();
   MutexLock lock(write_mutex_);
-  const bool checks_fill = fill_.refuse_publishes || fill_.drop_history || !unwritten_meta_.empty();
+  const bool checks_fill = fill_.drawing_bytes_max != 0 || !unwritten_meta_.empty();
   const Clock::time_point check_at = checks_fill ? Clock::now() + kFillCheckInterval : Clock::time_point::max();
   for (auto now = Clock::now(); now < group_due() && !writer_.stopping() && read_error_.empty(); now = Clock::now()) {
     if (now >= check_at) return true;
@@ -312,17 +307,7 @@ void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome 
 }
 
 void StoreThreads::check_fill() {
-  const StoreUsage usage = store_.usage();
-  const std::uint64_t capacity = usage.capacity_bytes != 0 ? usage.capacity_bytes : usage.map_bytes;
-  const auto is_over = [&](std::uint64_t bytes, std::uint64_t percent, bool was_over) {
-    if (was_over) return bytes >= capacity / 100 * (percent - kFreedPercent);
-    return capacity != 0 && bytes > capacity / 100 * percent;
-  };
-  // The history makes room for strokes, so it is no reason to refuse any.
-  const std::uint64_t drawn_bytes = usage.used_bytes - std::min(usage.used_bytes, usage.history_bytes);
-  const StoreFill fill{is_over(drawn_bytes, kPublishesPercent, fill_.refuse_publishes),
-                       is_over(drawn_bytes, kRemovalsPercent, fill_.refuse_removals),
-                       is_over(usage.used_bytes, kHistoryPercent, fill_.drop_history)};
+  const StoreFill fill = fill_of(store_.usage(), fill_);
   if (fill == fill_) return;
   fill_ = fill;
   answer_(fill_, false);

@@ -9,7 +9,7 @@ import { Random } from './random.mjs';
 
 const UPLOAD_BYTES = 2_500_000;
 const FLUSH_FAILED = /Input\/output error/g;
-const DISK_FULL = /over 90 % full|Free space on its disk|strokes: it is full/g;
+const DISK_FULL = /over 9\d % full|Free space on its disk|strokes: it is full/g;
 const SEEN_BUT_NOT_STORED = /a stroke that subscribers have seen could not be stored/;
 
 const isThere = (file) => access(file).then(() => true, () => false);

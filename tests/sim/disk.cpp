@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "store/common/store_fill.h"
+
 namespace inkmesh::sim {
 
 Disk::Disk(Agenda& agenda, Random random, const Options& options, store::MemoryStore& store, Callbacks callbacks)
@@ -145,9 +147,7 @@ void Disk::answer_later(Event&& event) {
 }
 
 void Disk::check_fill() {
-  const store::StoreUsage usage = store_.usage();
-  const auto is_over = [&](std::uint64_t percent) { return usage.used_bytes >= usage.map_bytes / 100 * percent; };
-  const StoreFill fill{is_over(90), is_over(95), is_over(80)};
+  const StoreFill fill = store::fill_of(store_.usage(), fill_);
   if (fill == fill_) return;
   fill_ = fill;
   answer_later(fill);

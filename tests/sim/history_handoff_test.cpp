@@ -275,7 +275,7 @@ TEST(HistoryHandoff, AChangeDoesNotWaitForANodeThatHasNoRoom) {
   Erasing scene(compacting(2, 2, 1), 1);
   scene.erase(3);
   scene.begin_change(nodes(1, 2));
-  scene.world.node(1).feed(StoreFill{false, false, true});
+  scene.world.node(1).feed(StoreFill{true});
   ASSERT_TRUE(scene.finishes());
   scene.world.run_for(2_s);
   for (const Erasing::Erased& drawing : scene.erased) {

@@ -270,8 +270,8 @@ TEST(MergeHistory, NamesAHomeThatIsFullButDoesWithoutOneThatIsDown) {
   ErasedAndLost scene;
   SimNode& home = scene.world.node(scene.world.homes(scene.kPlan).back());
   scene.world.run_for(3_s);
-  home.feed(StoreFill{false, false, true});
-  EXPECT_EQ(scene.merge_history(*scene.folder), "the store of " + home.id() + " is over 80 % full");
+  home.feed(StoreFill{true});
+  EXPECT_EQ(scene.merge_history(*scene.folder), "the store of " + home.id() + " is full");
   home.crash(false);
   scene.unreachable = scene.world.index_of(home.id());
   EXPECT_EQ(scene.merge_history(*scene.folder), "");

@@ -464,19 +464,20 @@ TEST(StoreThreads, ReadsAreAnsweredInOrderDuringACommit) {
   EXPECT_EQ(answers.next<Committed>().ticket, 2U);
 }
 
-TEST(StoreThreads, PublishesAreRefusedAbove90PercentAndAcceptedBelow88) {
+TEST(StoreThreads, LargeDrawingsAreRefusedAbove90PercentAndAcceptedBelow88) {
   GatedStore store;
   Answers answers;
+  const StoreFill crowded{false, false, 64 * kKiB};
   store.set_used(901);
   StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
-  EXPECT_TRUE(answers.next<StoreFill>().refuse_publishes) << "reported at the start, before any commit";
+  EXPECT_EQ(answers.next<StoreFill>(), crowded) << "reported at the start, before any commit";
   store.set_used(881);
   threads.submit(numbered(1, 1));
   EXPECT_EQ(answers.next<Committed>().ticket, 1U);
   threads.submit(numbered(2, 2));
   EXPECT_EQ(answers.next<Committed>().ticket, 2U) << "between the marks nothing changes";
   store.set_used(879);
-  EXPECT_FALSE(answers.next<StoreFill>().refuse_publishes) << "detected without a commit";
+  EXPECT_EQ(answers.next<StoreFill>(), StoreFill{}) << "detected without a commit";
   store.set_used(900);
   threads.submit(numbered(3, 3));
   EXPECT_EQ(answers.next<Committed>().ticket, 3U);
@@ -489,29 +490,21 @@ TEST(StoreThreads, PublishesAreRefusedAbove90PercentAndAcceptedBelow88) {
   Event second = answers.next();
   if (std::holds_alternative<StoreFill>(first)) std::swap(first, second);
   EXPECT_EQ(std::get<Committed>(first).ticket, 5U);
-  EXPECT_TRUE(std::get<StoreFill>(second).refuse_publishes);
+  EXPECT_EQ(std::get<StoreFill>(second), crowded);
 }
 
-TEST(StoreThreads, RemovalsAreRefusedAbove95PercentAndAcceptedBelow93) {
+TEST(StoreThreads, AllPublishesAreRefusedAbove93PercentAndRemovalsAbove95HistoryIncluded) {
   GatedStore store;
   Answers answers;
-  store.set_used(951);
+  store.set_used(951, 600);
   StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
-  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{true, true, true}));
+  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{true, true, 64 * kKiB}));
   store.set_used(929);
-  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{true, false, true}));
+  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{true, false, 64 * kKiB}));
+  store.set_used(909);
+  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{false, false, 64 * kKiB}));
   store.set_used(100);
   EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{}));
-}
-
-TEST(StoreThreads, TheHistoryMakesRoomAndIsNoReasonToRefuseStrokes) {
-  GatedStore store;
-  Answers answers;
-  store.set_used(951, 60);
-  StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
-  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{false, false, true}));
-  store.set_used(779);
-  EXPECT_EQ(answers.next<StoreFill>(), (StoreFill{})) << "detected without a commit";
 }
 
 TEST(StoreThreads, AFatalWriteIsReportedOnceAndNotAnswered) {

@@ -75,9 +75,6 @@ class FakeTables : public TableStore {
   std::optional<Checked> check_part(const std::string& /*from*/) override {
     return std::nullopt;
   }
-  bool shrink_history() override {
-    return false;
-  }
 
   std::optional<CopyPage> copies(const CopiesWanted& /*wanted*/) override {
     needs_lmdb();

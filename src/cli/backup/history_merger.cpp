@@ -142,7 +142,7 @@ std::optional<HistoryReceipt> HistoryMerger::ask(const NodeId& node) {
   if (state == State::waiting) obstacle_ = node + " lacks strokes of " + page_.channel();
   if (state == State::unsteady) obstacle_ = node + " is resyncing or stopping, or the node list is changing";
   if (state != State::full) return std::move(answer->page);
-  obstacle_ = "the store of " + node + " is over 80 % full";
+  obstacle_ = "the store of " + node + " is full";
   throw Refused();
 }
 

@@ -137,8 +137,13 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
 Publisher::Decision Publisher::within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const {
   const Allowance allowance =
       std::max(publish.allowance, stroke.data.empty() ? Allowance::twice_the_limit : Allowance::limit);
-  const std::uint64_t limit = size_limits_.exceeded_by(log, counted_bytes(stroke) + publish.announced_bytes, allowance);
-  if (limit == 0) return std::move(stroke);
+  const std::uint64_t more_bytes = counted_bytes(stroke) + publish.announced_bytes;
+  const std::uint64_t limit = size_limits_.exceeded_by(log, more_bytes, allowance);
+  if (limit == 0) {
+    if (allowance != Allowance::limit || size_limits_.has_room(log, more_bytes)) return std::move(stroke);
+    // Without a `limit`, so that the client tries another node.
+    return Refusal{ErrorCode::storage_full, "the store is too full for large drawings", kFullRetryMs};
+  }
   // The close frame of a Yjs client has room for 123 bytes.
   const char* const remedy = stroke.data.empty() ? "At twice that size, only its owner can remove anything"
                                                  : "Remove something permanently, or raise the limit";

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "core/clients/fan_out.h"
@@ -72,10 +73,7 @@ class Publisher : Basics {
   }
   /// Returns false if it refuses the same as before.
   bool set_store_fill(const StoreFill& fill) {
-    const bool changed =
-        fill.refuse_publishes != fill_.refuse_publishes || fill.refuse_removals != fill_.refuse_removals;
-    fill_ = fill;
-    return changed;
+    return !(std::exchange(fill_, fill) == fill);
   }
   void set_memory_full(bool full) {
     memory_full_ = full;
@@ -115,7 +113,7 @@ class Publisher : Basics {
   using Decision = std::variant<Refusal, KnownOp, Stroke, Publish>;
 
   Decision decide(const ChannelLog& log, Publish&& publish) const;
-  /// The stroke, or its refusal for the drawing's size limit. `publish`: from which the stroke was moved.
+  /// The stroke, or its refusal for the drawing's size. `publish`: from which the stroke was moved.
   Decision within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const;
   /// Adds the marks of the shapes that a permanent removal finishes.
   void add_finished(ChannelLog& log, const RangeSet& finished, Stroke& removal);

@@ -26,8 +26,8 @@ class DueChannels : Basics {
     bool for_changed = false;
     bool for_looks = false;
   };
-  /// With each tick and each answer of the index. `drop_history`: see StoreFill. Then all channels with a history are due.
-  void advance(Room room, bool drop_history);
+  /// With each tick and each answer of the index.
+  void advance(Room room);
   /// This process has put changed channels to rest.
   void wake_changed_again() {
     by_time_ = {};
@@ -46,11 +46,10 @@ class DueChannels : Basics {
     MonotonicMs next_ms = 0;  ///< when it goes on from its end
   };
 
-  bool advance(Walk& walk, std::uint64_t until_ms, std::size_t limit, bool only_history);
+  bool advance(std::uint64_t until_ms, std::size_t limit);
 
   const WitnessedTime& witnessed_;
   Walk by_time_;
-  Walk for_room_;
   bool has_woken_changed_ = false;
 };
 

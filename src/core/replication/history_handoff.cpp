@@ -121,7 +121,7 @@ bool HistoryHandoff::on_answer(NodeIx peer, const SurveyAnswer& answer) {
     if (state == State::stored) {
       end_page(*transfer);
     } else if (state == State::full) {
-      give_up(*transfer, "its store is over 80 % full");
+      give_up(*transfer, "its store is full");
     } else {
       transfer->again_ms_ = turn_.ms() + kOfferAgainMs;
     }

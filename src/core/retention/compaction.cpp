@@ -31,8 +31,6 @@ constexpr MonotonicMs kFirstHistoryLooksMs = 3'600'000;
 constexpr std::uint64_t kLooksPerLimit = 10;
 /// A look reads the channel's whole history. So strokes stay there for up to this part longer than they have to.
 constexpr std::uint64_t kHistoryLatePart = 8;
-/// While the history has to make room, so many channels with one are in memory.
-constexpr std::size_t kLookedAtForRoom = 1000;
 /// A look is never planned later. The wall clock that a plan follows may have been wrong.
 constexpr MonotonicMs kPlanAheadMaxMs = MonotonicMs{100} * 86'400'000;
 constexpr MonotonicMs kNoteFirstPassMs = 10 * kMinuteMs;
@@ -89,7 +87,7 @@ void Compaction::start(const std::map<std::string, std::string>& meta) {
 /// In the course of `after_ms_`, if the store is that quick.
 void Compaction::continue_first_pass() {
   if (note_ms_ == UINT64_MAX || !has_room()) return;
-  const std::uint64_t step = drop_history_ ? UINT64_MAX : UINT64_MAX / (after_ms_ / kTickMs + 1);
+  const std::uint64_t step = UINT64_MAX / (after_ms_ / kTickMs + 1);
   first_pass_upto_ += std::min(step, UINT64_MAX - first_pass_upto_);
   const auto is_wanted = [this](std::uint64_t, const ListedChannel& channel) {
     return needs_looks(channel.name, channel.has_removals);
@@ -177,24 +175,20 @@ void Compaction::plan_first_looks(ChannelLog& log, MonotonicMs delay_ms) {
   if (log.deleted()) return;
   if (log.last_removal_ts() != 0) {
     if (log.compact_ms == 0) plan(log, delay_ms);
-    plan_history(log, drop_history_ ? 0 : mix(log.hash) % kFirstHistoryLooksMs);
+    plan_history(log, mix(log.hash) % kFirstHistoryLooksMs);
   }
   if (needs_looks(log.name, false)) plan(expiry_, log, mix(~log.hash) % kFirstLooksMs);
 }
 
 // ---- plans ----------------------------------------------------------------------------------------------------------
 
-std::uint64_t Compaction::near_ms(const DistantLooks& looks) const {
-  return &looks == &history_ && drop_history_ ? UINT64_MAX : witnessed_.ms() + kNearLookMs;
-}
-
 void Compaction::plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms) {
-  looks.plan(log, witnessed_.ms() + std::min(delay_ms, kPlanAheadMaxMs), near_ms(looks));
+  looks.plan(log, witnessed_.ms() + std::min(delay_ms, kPlanAheadMaxMs), witnessed_.ms() + kNearLookMs);
 }
 
 void Compaction::review(ChannelLog& log) {
   for (DistantLooks* const looks : {&expiry_, &history_})
-    looks->review(log, near_ms(*looks));
+    looks->review(log, witnessed_.ms() + kNearLookMs);
   if (!log.withheld.empty() && log.compact_ms == 0 && jobs_.count(&log) == 0) log.withheld.trim(log);
 }
 
@@ -205,8 +199,7 @@ void Compaction::forget(ChannelLog& log) {
 }
 
 bool Compaction::has_room() const {
-  const bool history_is_late = drop_history_ ? history_.size() >= kLookedAtForRoom : history_.due(witnessed_.ms());
-  return !due_.due(turn_.ms()) && !expiry_.due(witnessed_.ms()) && !history_is_late;
+  return !due_.due(turn_.ms()) && !expiry_.due(witnessed_.ms()) && !history_.due(witnessed_.ms());
 }
 
 const KeepRule* Compaction::rule_for(std::string_view drawing) const {
@@ -373,7 +366,7 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
     compact.keep_strokes = rule->strokes;
     if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
   }
-  if (history_days(log.name) != 0 && !drop_history_) compact.removed_at = witnessed_.minutes();
+  if (history_days(log.name) != 0) compact.removed_at = witnessed_.minutes();
   store_.send(std::move(compact), [this, of = ChannelRef(&log)](const Compacted& event) { on_compacted(*of, event); });
   return true;
 }
@@ -402,11 +395,6 @@ std::optional<std::uint64_t> Compaction::removed_at(const AgedStroke& aged) cons
   return witnessed_.minutes() - std::min(aged.age_minutes, witnessed_.minutes() - 1);
 }
 
-void Compaction::on_added(ChannelLog& log, std::uint64_t oldest_removed) {
-  log.upkeep.history_from = std::min(log.upkeep.history_from, oldest_removed);
-  plan_arrived(log, oldest_removed);
-}
-
 void Compaction::plan_arrived(ChannelLog& log, std::uint64_t removed_at) {
   const std::uint64_t now = witnessed_.minutes();
   std::uint64_t left = std::max(now, removed_at + history_minutes(keep_, log.name)) - now;
@@ -422,17 +410,13 @@ bool Compaction::has_no_history(const Channel& channel) const {
 }
 
 void Compaction::forget_next() {
-  ChannelLog* const next = is_forgetting_ ? nullptr : history_.take_due(drop_history_ ? UINT64_MAX : witnessed_.ms());
+  ChannelLog* const next = is_forgetting_ ? nullptr : history_.take_due(witnessed_.ms());
   if (next == nullptr || next->deleted()) return;
   ChannelLog& log = *next;
   const std::uint64_t now = witnessed_.minutes();
   const std::uint64_t days = history_days(log.name);
   Compact compact{0, log.name, {}};
   compact.forget_before = days == 0 ? UINT64_MAX : now - std::min(now, days * kDayMinutes);
-  // Without room the oldest day goes. If that is not known, the store's answer tells it for the next time.
-  if (drop_history_ && log.upkeep.history_from != 0) {
-    compact.forget_before = std::max(*compact.forget_before, log.upkeep.history_from + kDayMinutes);
-  }
   if (const KeepRule* const rule = rule_of(log.name); rule != nullptr && rule->days != 0) {
     compact.keep_since = witnessed_.older_than(rule->days);
   }
@@ -448,7 +432,6 @@ void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
   if (log.deleted()) return;
   count_freed(log, event);
   if (!event.done) return plan_history(log, turn_.scaled(kCompactAgainMs));
-  log.upkeep.history_from = event.oldest_removed;
   if (event.oldest_removed == 0) return;
   const std::uint64_t lasts = history_days(log.name) * kDayMinutes;
   const std::uint64_t due = event.oldest_removed + lasts;

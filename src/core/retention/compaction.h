@@ -60,20 +60,13 @@ class Compaction : Basics {
   void forget(ChannelLog& log);
   /// No look is late, so further channels may be woken for theirs.
   bool has_room() const;
-  bool drops_history() const {
-    return drop_history_;
-  }
   /// `duplicates`: see Committed.
   void on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates);
   void tick();
-  /// The history makes room for strokes: its oldest part goes early, and nothing goes there.
-  void drop_history(bool drop) {
-    drop_history_ = drop;
-  }
   /// Compact::removed_at for a stroke from another store's history. Nothing: it is too old for this node's history.
   std::optional<std::uint64_t> removed_at(const AgedStroke& aged) const;
-  /// The channel's history has got strokes from another store. `oldest_removed`: see AddedToHistory.
-  void on_added(ChannelLog& log, std::uint64_t oldest_removed);
+  /// Plans the expiry of strokes that have just arrived in the channel's history. `removed_at`: of the oldest one.
+  void plan_arrived(ChannelLog& log, std::uint64_t removed_at);
   /// The channels that nobody has used for so long that their drawings are to be deleted. Each is named once.
   std::vector<ChannelRef> take_idle() {
     return std::exchange(idle_, {});
@@ -116,7 +109,6 @@ class Compaction : Basics {
   bool needs_looks(const Channel& channel, bool has_removals) const;
   void plan_first_looks(ChannelLog& log, MonotonicMs delay_ms);
   void plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms);
-  std::uint64_t near_ms(const DistantLooks& looks) const;
   /// False: the job is given up for now.
   bool continue_job(ChannelLog& log, Job& job);
   /// Ends the job, and removes the strokes that it has found: duplicates of removed ones, expired ones, and those with a mark and no
@@ -136,8 +128,6 @@ class Compaction : Basics {
   void check_idle(ChannelLog& log);
   /// Plans when the store looks for strokes that have been in the channel's history for too long.
   void plan_history(ChannelLog& log, MonotonicMs delay_ms);
-  /// The same for strokes that have just arrived there.
-  void plan_arrived(ChannelLog& log, std::uint64_t removed_at);
   /// For how many days removed strokes of the channel can be read.
   std::uint64_t history_days(const Channel& channel) const;
   /// Has the store delete what has been in the history for too long, of the next channel.
@@ -167,7 +157,6 @@ class Compaction : Basics {
   std::deque<ChannelRef> unsearched_;  ///< wait for search()
   std::size_t searches_ = 0;           ///< open at the store
   bool is_forgetting_ = false;         ///< the store is shortening the history of a channel
-  bool drop_history_ = false;
   std::vector<ChannelRef> idle_;
   std::vector<ChannelRef> expunged_;
   std::uint64_t removed_ = 0;

@@ -33,7 +33,7 @@ void HistoryIntake::take(const Page& page) {
   ChannelLog& log = *page.log;
   if (log.deleted()) return answer(page.ticket, log.name, State::stored);
   const Cursor heads = log.committed();
-  AddToHistory query{log.name, {}, !compaction_.drops_history()};
+  AddToHistory query{log.name, {}, !publisher_.store_is_full()};
   for (const AgedStroke& aged : page.given.strokes) {
     const std::optional<std::uint64_t> removed_at = compaction_.removed_at(aged);
     if (!removed_at) continue;
@@ -44,7 +44,7 @@ void HistoryIntake::take(const Page& page) {
   store_.send(AskIndex{0, std::move(query)}, [this, ticket = page.ticket, of = page.log](const IndexAnswered& event) {
     const auto& added = std::get<AddedToHistory>(event.answer);
     if (added.oldest_removed != 0 && !of->deleted()) {
-      compaction_.on_added(*of, added.oldest_removed);
+      compaction_.plan_arrived(*of, added.oldest_removed);
       // A stroke may be the second copy of one that was removed permanently (core/clients/orphans.h).
       if (of->origins.size() > 1) of->suspect_duplicates();
     }

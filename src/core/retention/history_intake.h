@@ -16,7 +16,8 @@ namespace inkmesh::core {
 
 class HistoryIntake : Basics {
  public:
-  HistoryIntake(const Basics& basics, Compaction& compaction) : Basics(basics), compaction_(compaction) {}
+  HistoryIntake(const Basics& basics, Compaction& compaction, const Publisher& publisher)
+      : Basics(basics), compaction_(compaction), publisher_(publisher) {}
 
   /// One LogsMerged follows. `is_steady`: the node is a member that knows what the cluster has removed, and its homes are not changing.
   void request(Ticket ticket, HistoryGiven&& given, bool is_steady);
@@ -34,6 +35,7 @@ class HistoryIntake : Basics {
   void answer(Ticket ticket, const Channel& channel, HistoryReceipt::State state);
 
   Compaction& compaction_;
+  const Publisher& publisher_;
   std::list<Page> loading_;  ///< they wait for their channels. The caller's Surveys bounds them
 };
 

@@ -6,7 +6,7 @@ RetentionParts::RetentionParts(const CoreSettings& given, const DurableState& st
                                ReplicationParts& push, SyncParts& sync, ClientParts& clients)
     : compaction(log.basics, push.copies, log.witnessed, clients.publisher, clients.size_limits, given.keep,
                  log.basics.turn_.scaled(given.compact_after_ms)),
-      history_intake(log.basics, compaction),
+      history_intake(log.basics, compaction, clients.publisher),
       notices(log.basics, clients.publisher),
       former_readers(log.basics, sync.catch_up, push.copies),
       deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher),

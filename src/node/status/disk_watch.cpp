@@ -28,13 +28,6 @@ MetaEntry DiskWatch::entry() const {
   return {kDiskWatchEntry, text.str()};
 }
 
-void DiskWatch::note_fill(const StoreFill& fill, const store::StoreUsage& usage, TimeUs time_us) {
-  if (!is_trimming_ && (!fill.drop_history || usage.history_strokes == 0)) return;
-  is_trimming_ = fill.drop_history;
-  history_trimmed_us_ = time_us;
-  is_changed_ = true;
-}
-
 void DiskWatch::begin(const Snapshot& now, MonotonicMs now_ms) {
   updated_ms_ = now_ms;
   const ResyncReason reason = now.core.resync_reason;
@@ -59,7 +52,6 @@ DiskWatch::Duties DiskWatch::update(Snapshot& now, MonotonicMs now_ms) {
     trends_.note(uptime_ms_, room_of(now.store), repairs_);
     is_changed_ = true;
   }
-  if (is_trimming_) history_trimmed_us_ = now.time_us;
   Duties duties;
   duties.scrubs = watch_damage(now);
 

@@ -7,7 +7,6 @@
 #include <string>
 
 #include "inkmesh/effect.h"
-#include "inkmesh/event.h"
 #include "node/status/snapshot.h"
 #include "node/status/trends.h"
 
@@ -25,8 +24,6 @@ class DiskWatch {
   };
   /// Reads `core`, `store` and `verify` of the snapshot, and sets the fields that name this class. Call it about once a minute at least.
   Duties update(Snapshot& now, MonotonicMs now_ms);
-  /// With each report of the store. `usage`: at that time.
-  void note_fill(const StoreFill& fill, const store::StoreUsage& usage, TimeUs time_us);
 
  private:
   void begin(const Snapshot& now, MonotonicMs now_ms);
@@ -40,7 +37,7 @@ class DiskWatch {
   bool has_damage_ = false;          ///< listed or not
   TimeUs scrub_end_us_ = 0;          ///< the last VerifyProgress::whole_us,
   MonotonicMs scrub_uptime_ms_ = 0;  ///< and the uptime at which it was seen first
-  TimeUs history_trimmed_us_ = 0;
+  TimeUs history_trimmed_us_ = 0;    ///< only old entries have it
   Trends trends_;
 
   // Of this process.
@@ -50,7 +47,6 @@ class DiskWatch {
   std::uint64_t core_overflows_ = 0;  ///< CoreStatus::damage_overflows at the last update
   bool needs_scrub_ = false;          ///< to find damage that the core does not know
   bool is_scrubbing_ = false;         ///< for that purpose
-  bool is_trimming_ = false;          ///< the store drops history for lack of space
   bool is_changed_ = false;           ///< since the entry was stored
 };
 

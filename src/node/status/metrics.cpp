@@ -207,7 +207,7 @@ void add_store(Text& text, const store::StoreThreadStats& threads, const store::
   text.gauge("store_used_bytes", "Space that the store uses.", usage.used_bytes);
   text.gauge("store_history_strokes", "Removed strokes that the history still has.", usage.history_strokes);
   text.gauge("store_history_bytes", "Space that they use.", usage.history_bytes);
-  text.gauge("store_capacity_bytes", "Space that the store can use. At 90 % the node refuses new strokes.",
+  text.gauge("store_capacity_bytes", "Space that the store can use. At 90 % the node stops large drawings.",
              capacity_of(usage));
   text.gauge("store_map_bytes", "storage.map_size of the cluster file.", usage.map_bytes);
   text.gauge("store_file_bytes", "Size of the store's file. Only a rewrite shrinks it.", usage.file_bytes);

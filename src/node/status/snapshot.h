@@ -20,6 +20,7 @@
 #include "node/status/webhook_status.h"
 #include "server/server.h"
 #include "store/common/disk_store.h"
+#include "store/common/store_fill.h"
 #include "store/store_threads.h"
 
 namespace inkmesh::node {
@@ -77,9 +78,9 @@ struct Snapshot {
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
   std::uint64_t unscrubbed_s = 0;                ///< the uptime since the last scrub ended
-  bool has_unlisted_damage =
-      false;                      ///< the store may have damaged strokes that `core` does not list, until a scrub ends
-  TimeUs history_trimmed_us = 0;  ///< when the store last dropped history for lack of space; 0: never
+  /// The store may have damaged strokes that `core` does not list, until a scrub ends.
+  bool has_unlisted_damage = false;
+  TimeUs history_trimmed_us = 0;  ///< when an earlier release last dropped history for lack of space; 0: never
 };
 
 /// The counters with the names that they have in /status and /metrics.
@@ -89,24 +90,14 @@ inline auto by_reason(const DroppedMessages& dropped) {
                     std::pair("stateless", dropped.stateless), std::pair("awareness", dropped.awareness)};
 }
 
-/// The most that the store can use.
-inline std::uint64_t capacity_of(const store::StoreUsage& store) {
-  return store.capacity_bytes != 0 ? store.capacity_bytes : store.map_bytes;
-}
-
-/// What the store uses without its history, which makes room when strokes need it.
-inline std::uint64_t drawn_bytes(const store::StoreUsage& store) {
-  return store.used_bytes - std::min(store.used_bytes, store.history_bytes);
-}
-
-/// Room in the store before it refuses strokes.
+/// Room in the store before it refuses the strokes of large drawings.
 inline std::uint64_t room_of(const store::StoreUsage& store) {
-  const std::uint64_t usable = capacity_of(store) / 10 * 9;
-  return usable - std::min(usable, drawn_bytes(store));
+  const std::uint64_t usable = capacity_of(store) / 100 * store::kLargeDrawingsPercent;
+  return usable - std::min(usable, store.used_bytes);
 }
 
 inline bool refuses_strokes(const Snapshot& now) {
-  return now.core.full || now.core.is_over_fill || (capacity_of(now.store) != 0 && room_of(now.store) == 0);
+  return now.core.full || now.core.is_over_fill;
 }
 
 inline bool is_shown(const LostStrokes& lost, TimeUs time_us) {

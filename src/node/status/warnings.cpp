@@ -20,7 +20,6 @@ constexpr TimeUs kDayUs = 86'400 * kSecondUs;
 
 /// The store refuses publishes from 90 % on. The warning comes early enough to act.
 constexpr std::uint64_t kNearlyFullPercent = 80;
-/// From 80 % on it drops the history.
 constexpr std::uint64_t kFillingPercent = 70;
 /// Publishes are refused from 60 s on.
 constexpr std::int64_t kClockWarningMs = 30'000;
@@ -112,12 +111,15 @@ void add_room(const Snapshot& now, Warnings& out) {
   if (capacity == 0 || refuses_strokes(now)) return;
   const std::string& self = now.core.self;
   const auto percent =
-      static_cast<std::uint64_t>(100 * static_cast<double>(drawn_bytes(now.store)) / static_cast<double>(capacity));
+      static_cast<std::uint64_t>(100 * static_cast<double>(now.store.used_bytes) / static_cast<double>(capacity));
   const bool fills = is_full_soon(now);
   if (percent < kNearlyFullPercent && !fills) return;
   std::string text = "The store of " + self + " is " + std::to_string(percent) + " % full.";
   if (fills) text += " At its recent rate, it will be out of space in " + span(*now.store_full_in_s) + ".";
-  out.push_back({ProblemCode::store_nearly_full, text + " At 90 % it refuses new strokes. " + advice_for_room(self)});
+  text += " From 90 % on it refuses additions to large drawings, and from 93 % on to all. ";
+  if (now.store.history_bytes > now.store.used_bytes / 10)
+    text += "Erased strokes take " + size_text(now.store.history_bytes) + ", until history_days has passed. ";
+  out.push_back({ProblemCode::store_nearly_full, text + advice_for_room(self)});
 }
 
 void add_verify(const Snapshot& now, Warnings& out) {
@@ -307,10 +309,10 @@ std::string disk_loss_note(const DiskLoss& loss) {
 
 std::string trimmed_history_note(const Snapshot& now) {
   if (now.history_trimmed_us == 0 || now.time_us >= now.history_trimmed_us + kLostShownUs) return {};
-  return "The store of " + now.core.self + " was 80 % full on " +
+  return "The store of " + now.core.self + " had no room for its history on " +
          moment(static_cast<std::int64_t>(now.history_trimmed_us / kSecondUs)) +
-         ", so it has dropped erased strokes before history_days had passed. The drawings are whole, but their history "
-         "may be shorter. Give the store more space to prevent that. This note ends 30 days after the last time.";
+         ", and dropped erased strokes before history_days had passed. Since the upgrade it keeps them, and refuses "
+         "strokes when it is full. Give it more space, or lower history_days. This note ends 30 days after that time.";
 }
 
 std::string cursors_ahead_note(const Snapshot& now) {

@@ -157,30 +157,4 @@ bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotte
   return true;
 }
 
-/// From the table's begin, which costs least. What no history may show stays known: other nodes may still have it.
-bool HistoryTable::shrink() {
-  if (tables_.removed == 0) return false;
-  std::vector<std::string> keys = first_strokes();
-  // A full store has room for few changes at once.
-  for (; !keys.empty(); keys.resize(keys.size() / 2)) {
-    const WriteResult result = write_([&](WriteBatch& batch) { erase_runs(batch, keys); }).result;
-    if (result != WriteResult::full) return result == WriteResult::ok;
-  }
-  return false;
-}
-
-std::vector<std::string> HistoryTable::first_strokes() {
-  constexpr std::size_t at_once = 4096;
-  std::vector<std::string> keys;
-  const auto snapshot = snapshots_.take();
-  TableCursor removed(snapshot->txn, tables_.removed);
-  std::size_t strokes = 0;
-  for (auto record = removed.find(MDB_FIRST); record && strokes < at_once; record = removed.find(MDB_NEXT)) {
-    if (!names_in_key(record->key, sizeof(Seq))) continue;
-    keys.emplace_back(record->key);
-    strokes += entries_in_run(RecordKind::history, record->value);
-  }
-  return keys;
-}
-
 }  // namespace inkmesh::store

@@ -40,16 +40,12 @@ class HistoryTable {
   WriteOutcome add(const std::vector<Strokes>& groups, std::uint64_t removed_at);
   /// Only on the thread that compacts and erases, because it reads before it writes.
   AddedToHistory add(const AddToHistory& query);
-  /// See TableStore::shrink_history().
-  bool shrink();
 
  private:
   /// The entries of the query that belong in the history and are not there, by origin and number.
   std::map<Origin, RunEntries> missing(const AddToHistory& query);
   bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::size_t strokes_max, std::string& from,
                     Compacted& answer);
-  /// The keys of the runs with some thousand removed strokes.
-  std::vector<std::string> first_strokes();
 
   SnapshotPool& snapshots_;
   const Tables& tables_;

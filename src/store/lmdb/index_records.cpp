@@ -130,6 +130,9 @@ std::string entry_key(std::string_view channel) {
   return index_key(IndexKind::channel, channel_hash(channel), channel);
 }
 
+/// In old entries, this place has the age of the history.
+constexpr std::uint64_t kUnusedNumber = 0;
+
 std::string encode_entry(std::string_view key, const IndexEntry& entry) {
   const auto flag = [](bool is_set, std::uint64_t bit) { return is_set ? bit : 0; };
   const Upkeep& upkeep = entry.upkeep;
@@ -138,8 +141,7 @@ std::string encode_entry(std::string_view key, const IndexEntry& entry) {
                               flag(entry.is_deleted, EntryFlag::deleted) |
                               flag(!upkeep.has_duplicates, EntryFlag::no_duplicates);
   return BodyWriter()
-      .numbers(
-          {entry.state_hash, flags, upkeep.expiry_ms, upkeep.history_ms, upkeep.history_from, upkeep.added_recently})
+      .numbers({entry.state_hash, flags, upkeep.expiry_ms, upkeep.history_ms, kUnusedNumber, upkeep.added_recently})
       .numbers({entry.number, entry.bytes})
       .value(key);
 }
@@ -149,12 +151,15 @@ IndexEntry decode_entry(const Record& record) {
   const std::uint64_t state_hash = body.number();
   const std::uint64_t flags = body.number();
   const auto has = [flags](std::uint64_t bit) { return (flags & bit) != 0; };
+  Upkeep upkeep{!has(EntryFlag::no_duplicates), body.number(), body.number()};
+  body.number();  // see kUnusedNumber
+  upkeep.added_recently = body.number();
   return {state_hash,
           has(EntryFlag::removals),
           has(EntryFlag::changed),
           has(EntryFlag::leaving),
           has(EntryFlag::deleted),
-          {!has(EntryFlag::no_duplicates), body.number(), body.number(), body.number(), body.number()},
+          upkeep,
           body.number(),
           body.at_end() ? 0 : body.number()};
 }

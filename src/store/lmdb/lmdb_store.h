@@ -61,8 +61,6 @@ class TableStore : public DiskStore {
   /// For a backup: adds strokes for which the log has gaps to the history. Each group is in order, and of one origin in a channel.
   /// `removed_at`: see Compact.
   virtual WriteOutcome add_to_history(const std::vector<Strokes>& groups, std::uint64_t removed_at) = 0;
-  /// Deletes some thousand strokes of the history, because a write has no room. False: none is left. Any thread.
-  virtual bool shrink_history() = 0;
 };
 
 /// Opens or creates the store, and makes its index if that is missing or outdated. Throws StoreError if the folder is in use, on a network file system, another node's,

@@ -52,9 +52,6 @@ class LmdbStore final : public TableStore {
   StoreUsage usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
-  bool shrink_history() override {
-    return history_.shrink();
-  }
   WriteOutcome append_after_loss(const Append& strokes) override;
   WriteOutcome add_to_history(const std::vector<Strokes>& groups, std::uint64_t removed_at) override {
     return history_.add(groups, removed_at);

@@ -177,7 +177,6 @@ WriteOutcome WalStore::write_to_tables(const std::vector<MetaEntry>& entries) {
     const bool is_last = checkpointed_ + size == items.size();
     WriteOutcome outcome = write_lmdb(
         [&](TableStore& lmdb) { return is_last ? lmdb.append_with_meta({&chunk}, entries) : lmdb.append({&chunk}); });
-    if (outcome.result == WriteResult::full && shrink_history()) continue;
     if (outcome.result == WriteResult::full && size > 1) {
       size /= 2;
       continue;

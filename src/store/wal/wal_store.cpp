@@ -16,6 +16,7 @@
 #include "base/unlocked.h"
 #include "inkmesh/resync_reason.h"
 #include "store/common/disk_file.h"
+#include "store/common/store_fill.h"
 #include "store/wal/background_thread.h"
 #include "store/wal/wal_notes.h"
 
@@ -38,7 +39,7 @@ bool needs_room(const Stroke& stroke) {
 /// Up to so many used bytes the store takes strokes. The last part of the room, 3 % or a MiB, belongs to what makes room:
 /// deletions, removals and compaction.
 std::uint64_t bytes_for_strokes(const StoreUsage& usage) {
-  const std::uint64_t capacity = usage.capacity_bytes != 0 ? usage.capacity_bytes : usage.map_bytes;
+  const std::uint64_t capacity = capacity_of(usage);
   if (capacity == 0) return UINT64_MAX;
   return capacity - std::clamp(std::uint64_t{1} << 20, capacity / 100 * 3, capacity / 100 * 4);
 }
@@ -250,10 +251,8 @@ WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
   const MutexLock append_lock(append_mutex_);
   if (WriteOutcome outcome = failure(); outcome.result != WriteResult::ok) return outcome;
   if (WriteOutcome outcome = write_waiting_meta(); outcome.result != WriteResult::ok) return outcome;
-  while (!has_room_for(groups, usage())) {
-    if (shrink_history()) continue;
+  if (!has_room_for(groups, usage()))
     return {WriteResult::full, "the store is full: the remaining space is for deletions, removals and compaction."};
-  }
   // The memtable numbers strokes by their position, so gaps cannot be there. They only come with catch-up.
   if (has_gap(groups) || !has_strokes(groups)) return append_to_lmdb(groups);
   entry_.begin();
@@ -550,13 +549,6 @@ Compacted WalStore::compact(const Compact& compact) {
   const MutexLock lock(mutex_);
   strokes_ -= std::min(strokes_, answer.removed);
   return answer;
-}
-
-bool WalStore::shrink_history() {
-  const bool has_shrunk = lmdb_->shrink_history();
-  const MutexLock lock(usage_mutex_);
-  lmdb_usage_.reset();
-  return has_shrunk;
 }
 
 /// The strokes of a damaged log go to LMDB, from memory.

@@ -138,7 +138,6 @@ class WalStore final : public DiskStore {
   // Any thread.
   WriteOutcome write_lmdb(const std::function<WriteOutcome(TableStore&)>& write);
   WriteOutcome write_waiting_meta();
-  bool shrink_history();
   WriteOutcome shorten_segments();
   static WriteOutcome segment_failure(const std::string& path, int code);
   WriteOutcome failure() const;

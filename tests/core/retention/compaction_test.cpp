@@ -421,49 +421,15 @@ TEST_F(CompactionTest, WhatIsRemovedForGoodLeavesTheHistorySoon) {
   EXPECT_EQ(forget->channel, kDrawing);
 }
 
-TEST_F(CompactionTest, AFullStoreHasNoRoomForAHistory) {
+TEST_F(CompactionTest, AFullStoreKeepsItsHistoryAndAddsToIt) {
   start({"me"}, {}, 1000);
   draw_and_remove();
+  turn({StoreFill{true, true, 1}});
   const auto compact = run(2000);
   ASSERT_TRUE(compact);
-  turn({Compacted{compact->ticket, kDrawing, true, 2}, StoreFill{false, false, true}});
-  const auto first_look = run_until_forgetting(200);
-  ASSERT_TRUE(first_look);
-  Compacted answer{first_look->ticket, kDrawing, true};
-  answer.oldest_removed = compact->removed_at;
-  const auto forget = first<Compact>(turn({answer}));
-  ASSERT_TRUE(forget);
-  EXPECT_GT(*forget->forget_before, compact->removed_at) << "the oldest day goes";
-  turn({Compacted{forget->ticket, kDrawing, true}});
-  store({1, 3, kDrawing, "ann", 3, "{}", false, std::nullopt});
-  store(removal(4, {{kOwn, {{3, 3}}}}));
-  const auto without = run(2000);
-  ASSERT_TRUE(without);
-  EXPECT_EQ(without->removed_at, 0U);
-}
-
-TEST_F(CompactionTest, AFullStoreForgetsADayAlsoWhereStrokesAreKeptForDays) {
-  keep_ = {{"*", 1, 0, 0, 7}};
-  start({"me"}, {}, 1000);
-  draw_and_remove();
-  const auto compact = run(2000);
-  ASSERT_TRUE(compact);
-  turn({Compacted{compact->ticket, kDrawing, true, 2}, StoreFill{false, false, true}});
-  int asked = 0;
-  for (; asked < 10; ++asked) {
-    const auto forget = run_until_forgetting(200);
-    if (!forget) break;
-    // The store still has what went there later.
-    Compacted answer{forget->ticket, kDrawing, true};
-    if (*forget->forget_before <= compact->removed_at) {
-      answer.oldest_removed = compact->removed_at;
-      answer.oldest_removed_ts = ms_ * 1000;
-    }
-    for (const Compact& next : all<Compact>(turn({answer}))) {
-      if (next.forget_before) forgets_.push_back(next);
-    }
-  }
-  EXPECT_LT(asked, 3) << "the store is asked again and again";
+  EXPECT_NE(compact->removed_at, 0U);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  EXPECT_FALSE(run_until_forgetting(200));
 }
 
 // ---- strokes that readers must not get ------------------------------------------------------------------------------

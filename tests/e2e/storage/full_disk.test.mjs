@@ -1,4 +1,4 @@
-// The strokes of other nodes fill a home's disk. A deletion still reaches it, and makes room.
+// Stores that fill up: a flood stops before other drawings and costs no history, and a deletion reaches a full home and makes room.
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -71,6 +71,43 @@ describe('a home whose disk is full', () => {
   });
 });
 
+describe('a flood', () => {
+  let cluster;
+  let node;
+  let lastOp = 0;
+  const publish = async (channel, fields) => {
+    const body = JSON.stringify({ client: 'ann', op: ++lastOp, ...fields });
+    const answer = await fetch(`${node.http}/channels/${channel}/strokes`, { method: 'POST', body });
+    return { ...(await answer.json()), status: answer.status };
+  };
+  const erase = (channel, { origin, seq }) => publish(channel, { removes: { [origin]: [[seq, seq]] } });
+  const erased = async () => (await httpGet(`${node.http}/channels/hers/strokes?removed=1`)).text;
+
+  before(async () => {
+    const storage = { map_size: '8MiB', compact_after_minutes: 0 };
+    cluster = await Cluster.start({ nodes: 1, timerScale: 10, settings: { replicas: 1, ack: 1, storage } });
+    [node] = cluster.nodes;
+    await erase('hers', await publish('hers', { data: 'her erased stroke' }));
+    await until('her stroke is in the history', async () => (await node.status()).store.history_bytes > 0);
+  });
+  after(() => cluster?.stop());
+
+  it('of strokes that he erases stops before her drawing', async () => {
+    let answer;
+    while ((answer = await publish('his', { data: textOfStoredSize(30_000) })).status === 201) await erase('his', answer);
+    assert.deepEqual([answer.status, answer.message], [507, 'the store is too full for large drawings']);
+    assert.equal((await publish('hers', { data: 1 })).status, 201);
+    assert.match(await erased(), /her erased stroke/);
+  });
+
+  it('over many channels fills the store, and leaves her history', async () => {
+    while ((await publish(`his_${lastOp}`, { data: textOfStoredSize(30_000) })).status === 201);
+    assert.match(await erased(), /her erased stroke/);
+    assert.equal((await fetch(`${node.http}/channels/his`, { method: 'DELETE' })).status, 200);
+    await until('there is room', async () => (await publish('hers', { data: 2 })).status === 201);
+  });
+});
+
 describe('both homes of a drawing are full', () => {
   let cluster;
   let homes;
@@ -82,12 +119,15 @@ describe('both homes of a drawing are full', () => {
     const channel = await until('the node names the homes', async () => JSON.parse((await httpGet(`${http}/status?channel=${CHANNEL}`)).text).channel);
     homes = channel.homes.map((id) => cluster.node(id));
     let op = 0;
+    let isStopped = false;
     await until('no home accepts clients', async () => {
       for (const home of homes) {
         const body = JSON.stringify({ client: 'ann', op: ++op, data: textOfStoredSize(30_000) });
         const signal = AbortSignal.timeout(2_000);
         // A stroke for which only one home has room gets no answer.
-        await fetch(`${home.http}/channels/${CHANNEL}/strokes`, { method: 'POST', body, signal }).catch(() => {});
+        const target = `${home.http}/channels/${isStopped ? `small_${op}` : CHANNEL}/strokes`;
+        const answer = await fetch(target, { method: 'POST', body, signal }).catch(() => {});
+        isStopped ||= answer?.status === 507;
       }
       const answers = await Promise.all(homes.map((home) => httpGet(`${home.http}/readyz`)));
       return answers.every(({ status }) => status === 503);

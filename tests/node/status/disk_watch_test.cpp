@@ -129,16 +129,11 @@ TEST_F(DiskWatchTest, AScrubIsOverdueAfterAWeekOfUptimeInSeveralProcesses) {
   EXPECT_THAT(end_scrub(), IsEmpty());
 }
 
-TEST_F(DiskWatchTest, ATrimmedHistoryIsANoteForAMonth) {
-  const StoreFill crowded{false, false, true};
-  watch.note_fill(crowded, now.store, now.time_us);
-  update();
-  EXPECT_THAT(texts_of(notes({}, now)), IsEmpty()) << "there was no history";
-  now.store.history_strokes = 1;
-  watch.note_fill(crowded, now.store, now.time_us);
-  watch.note_fill({}, now.store, now.time_us);
-  update();
-  EXPECT_THAT(restart(), IsEmpty());
+TEST_F(DiskWatchTest, AHistoryThatAnEarlierReleaseHasTrimmedIsANoteForAMonth) {
+  now.time_us += 1;
+  const std::map<std::string, std::string> meta{{"disk watch", "0 0 0 0 0 " + std::to_string(now.time_us)}};
+  DiskWatch upgraded(meta);
+  upgraded.update(now, 1);
   EXPECT_THAT(texts_of(notes({}, now)), ElementsAre(HasSubstr("dropped erased strokes before history_days")));
   now.time_us += kLostShownUs;
   EXPECT_THAT(texts_of(notes({}, now)), IsEmpty());

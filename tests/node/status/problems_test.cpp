@@ -330,7 +330,9 @@ TEST(Problems, AStoreThatIsFullOrWillBe) {
   now.store.used_bytes = 79;
   EXPECT_THAT(problems_of(now), IsEmpty());
   now.store.used_bytes = 80;
-  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The store of ws1 is 80 % full. At 90 %")));
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The store of ws1 is 80 % full. From 90 %")));
+  now.store.history_bytes = 50;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("80 % full"), HasSubstr("Erased strokes take"))));
   now.store_full_in_s = 5 * 3'600 + 1;
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("out of space in 5 hours")));
   now.store.used_bytes = 10;
@@ -339,7 +341,7 @@ TEST(Problems, AStoreThatIsFullOrWillBe) {
   now.store_full_in_s = 7 * kDayS;
   EXPECT_THAT(problems_of(now), IsEmpty());
   Snapshot after_ninety = now;
-  after_ninety.store.used_bytes = 88;
+  after_ninety.store.used_bytes = 92;
   after_ninety.core.is_over_fill = true;
   EXPECT_THAT(problems_of(after_ninety), ElementsAre(StartsWith("The store of ws1 is full")));
   now.core.full = true;

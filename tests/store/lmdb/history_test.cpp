@@ -339,47 +339,29 @@ TEST_F(HistoryOnDisk, CompactionsReportManyCopiesOfRemovedStrokesInParts) {
   }
 }
 
-TEST_F(HistoryOnDisk, ItMakesRoom) {
-  EXPECT_TRUE(store_->shrink_history());
-  EXPECT_FALSE(store_->shrink_history());
-  EXPECT_THAT(removed(), IsEmpty());
-}
-
-TEST_F(HistoryOnDisk, WhileItMakesRoomWhatWasRemovedForGoodStaysHidden) {
-  constexpr Seq last = 6000;
-  ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 10, last)).result, WriteResult::ok);
-  ASSERT_EQ(write(*store_, append_of({removal(2, {{10, last}})})).result, WriteResult::ok);
-  ASSERT_TRUE(compact(*store_, last, 2, 100).done);
-  ASSERT_EQ(write(*store_, append_of({removal(3, {{last, last}}, true)})).result, WriteResult::ok);
-  const Cursor before(Cursor::Map{{kA, last - 2}});
-  ASSERT_THAT(texts(read_removed(*store_, Removed::alone, kA, before)), ElementsAre(std::to_string(last - 1)));
-  EXPECT_TRUE(store_->shrink_history());
-  EXPECT_THAT(texts(read_removed(*store_, Removed::alone, kA, before)), ElementsAre(std::to_string(last - 1)));
-  EXPECT_TRUE(store_->shrink_history());
-  EXPECT_FALSE(store_->shrink_history());
-  EXPECT_THAT(removed(), IsEmpty());
-  EXPECT_TRUE(core::is_forgotten(read_removed(*store_, Removed::alone).forgotten, kA, last)) << "for late nodes";
-}
-
-TEST(HistoryOfAFullStore, NeverKeepsStrokesOut) {
+TEST(HistoryOfAFullStore, StaysWhileStrokesAreRefused) {
   const TemporaryFolder folder;
   const auto store = open_store({folder.path(), 4 * kMiB});
-  constexpr int rounds = 30;
-  std::uint64_t history_max = 0;
-  for (int round = 0; round < rounds; ++round) {
-    const Channel channel = "drawing_" + std::to_string(round);
-    ASSERT_EQ(write(*store, make_noise(channel, kA, 1, 500, 500)).result, WriteResult::ok) << round;
+  std::uint64_t erased = 0;
+  for (;; erased += 500) {
+    const Channel channel = "drawing_" + std::to_string(erased);
+    const WriteResult result = write(*store, make_noise(channel, kA, 1, 500, 500)).result;
+    if (result == WriteResult::full) break;
+    ASSERT_EQ(result, WriteResult::ok);
     auto all = std::make_shared<Stroke>(*removal(1, {{1, 500}}));
     all->channel = channel;
-    ASSERT_EQ(write(*store, append_of({all})).result, WriteResult::ok) << round;
+    ASSERT_EQ(write(*store, append_of({all})).result, WriteResult::ok) << erased;
     Compact compact{9, channel, Cursor(Cursor::Map{{kA, 500}, {kB, 1}})};
-    // As the core does above 80 %.
-    const StoreUsage usage = store->usage();
-    if (usage.used_bytes < usage.capacity_bytes / 10 * 8) compact.removed_at = 100;
-    ASSERT_TRUE(store->compact(compact).done) << round;
-    history_max = std::max(history_max, store->usage().history_bytes);
+    compact.removed_at = 100;
+    ASSERT_TRUE(store->compact(compact).done) << erased;
+    ASSERT_LT(erased, 15'000U) << "more than the store can hold";
   }
-  EXPECT_GT(history_max, 2 * kMiB) << "half of the store was history";
+  EXPECT_GE(erased, 4000U);
+  for (std::uint64_t first = 0; first < erased; first += 500) {
+    Read read{1, "drawing_" + std::to_string(first), {}, kMiB, 1000, kA};
+    read.removed = Removed::alone;
+    EXPECT_EQ(store->read(read).strokes.size(), 500U) << first;
+  }
 }
 
 TEST_F(HistoryOnDisk, ADamagedRunIsLeftOutAndDeleted) {

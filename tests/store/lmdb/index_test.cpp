@@ -164,7 +164,7 @@ TYPED_TEST(IndexContract, PagesListEachChannelOnceAndADrawingWithItsFiles) {
 TYPED_TEST(IndexContract, AChannelIsChangedUntilItIsPutToRestAndThenDueByItsPlans) {
   draw(this->store(), kA, 0, 2);
   EXPECT_THAT(due(this->store(), 0), ElementsAre(std::pair(0UL, drawing(0)), std::pair(0UL, drawing(1))));
-  const Upkeep plans{true, 9000, 5000, 3, 4};
+  const Upkeep plans{true, 9000, 5000, 4};
   ASSERT_TRUE(put_to_rest(this->store(), drawing(0), plans));
   this->store().ask(PutToRest{{{drawing(1), 123, plans}}});
   DiskStore& store = this->restarted();
