@@ -9,6 +9,7 @@
 #include <thread>
 #include <zmq.hpp>
 
+#include "kernel_timeouts.h"
 #include "mesh/limits.h"
 #include "mesh_bench.h"
 #include "raw_peer.h"
@@ -26,6 +27,16 @@ std::vector<std::uint64_t> up_to(std::uint64_t last) {
   std::vector<std::uint64_t> numbers(last);
   std::iota(numbers.begin(), numbers.end(), 1U);
   return numbers;
+}
+
+/// ws2 gets the frames 1 to `last` of ws1, whose backlog began at `began`. The kernel may end the link only if this process has stalled for
+/// kTcpMaxRetransmit. ws1 must then report that, and ws2 must have got the first frames without a gap.
+void expect_backlog(Bench& bench, std::uint64_t last, RealClock::time_point began) {
+  const auto is_whole = [&] { return bench.numbers("ws2", "ws1").size() == last; };
+  ASSERT_TRUE(bench.until([&] { return is_whole() || bench.disconnects("ws1", "ws2") != 0; }));
+  EXPECT_TRUE(is_whole() || RealClock::now() - began >= kTcpMaxRetransmit);
+  const std::vector<std::uint64_t> numbers = bench.numbers("ws2", "ws1");
+  EXPECT_EQ(numbers, up_to(numbers.size()));
 }
 
 class Links : public ::testing::Test {
@@ -83,11 +94,10 @@ TEST_F(Links, ABacklogArrivesWholeAndInOrder) {
   ASSERT_TRUE(all_up());
   // Nobody reads meanwhile: past what the kernel takes, it waits in our queue.
   constexpr std::uint64_t kFrames = 400;
+  const auto began = RealClock::now();
   for (std::uint64_t n = 1; n <= kFrames; ++n)
     bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(n, 20'000 + 97 * n)});
-  ASSERT_EQ(bench_.mesh("ws1").stats().peers[0].send_failed, 0U);
-  ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws2", "ws1").size() == kFrames; }));
-  EXPECT_EQ(bench_.numbers("ws2", "ws1"), up_to(kFrames));
+  expect_backlog(bench_, kFrames, began);
 }
 
 TEST(EncryptedLinks, SmallFramesAndABacklogArriveWholeAndInOrder) {
@@ -104,11 +114,11 @@ TEST(EncryptedLinks, SmallFramesAndABacklogArriveWholeAndInOrder) {
   std::uint64_t sent = 0;
   // First several records in one read, then more than the kernel takes.
   for (const std::size_t bytes : {std::size_t{16}, std::size_t{40'000}}) {
+    const auto began = RealClock::now();
     for (int n = 0; n < 300; ++n)
       bench.mesh("ws1").send(SendFrame{"ws2", frame_of(++sent, bytes)});
-    ASSERT_TRUE(bench.until([&] { return bench.numbers("ws2", "ws1").size() == sent; }));
+    expect_backlog(bench, sent, began);
   }
-  EXPECT_EQ(bench.numbers("ws2", "ws1"), up_to(sent));
 }
 
 TEST_F(Links, QueuedFramesArriveThoughTheSenderEnds) {
@@ -116,16 +126,25 @@ TEST_F(Links, QueuedFramesArriveThoughTheSenderEnds) {
   stop_clock();  // kLinger does not run out
   bench_.settle();
   constexpr std::uint64_t kFrames = 200;
+  const auto began = RealClock::now();
   for (std::uint64_t n = 1; n <= kFrames; ++n)
     bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(n, 20'000)});
   std::thread end([&] { bench_.processes.at("ws1").reset(); });
   const auto until = RealClock::now() + kPatience;
-  while (bench_.numbers("ws2", "ws1").size() < kFrames && RealClock::now() < until)
+  // Only a stall of this process lets the kernel end the link.
+  auto read_at = began;
+  bool has_stalled = false;
+  while (bench_.numbers("ws2", "ws1").size() < kFrames && !has_stalled && RealClock::now() < until) {
+    const auto turn_began = RealClock::now();
     bench_.turn("ws2", bench_.seen["ws2"]);
+    has_stalled = RealClock::now() - read_at >= kTcpMaxRetransmit / 2;
+    read_at = turn_began;
+  }
   run_clock_without_stalls();
   end.join();
   bench_.processes.erase("ws1");
-  EXPECT_EQ(bench_.numbers("ws2", "ws1"), up_to(kFrames));
+  const std::vector<std::uint64_t> numbers = bench_.numbers("ws2", "ws1");
+  EXPECT_EQ(numbers, up_to(has_stalled ? numbers.size() : kFrames));
 }
 
 TEST_F(Links, ATurnTakesABoundedNumberOfMessages) {
@@ -322,7 +341,22 @@ class RawAnswer : public ::testing::Test {
   Bench bench_;
 };
 
+/// The clock is stopped and the queue has room, so only the kernel can end this link. A stall only makes that take longer.
+TEST_F(RawAnswer, APeerThatDoesNotReadIsCutByTheKernel) {
+  const RawListener listener(bench_.settings("ws2").mesh.listen, 64 * 1024);
+  bench_.start("ws1");
+  const RawPeer deaf = answer(listener);
+  ASSERT_TRUE(connected(1));
+  const auto began = RealClock::now();
+  bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(1, 1'000'000)});
+  ASSERT_TRUE(bench_.until([&] { return bench_.disconnects("ws1", "ws2") == 1; }));
+  EXPECT_GE(RealClock::now() - began, kTcpMaxRetransmit);
+  run_clock_without_stalls();
+  EXPECT_TRUE(bench_.until([&] { return listener.is_dialled(); }));
+}
+
 TEST_F(RawAnswer, AFullQueueEndsTheLinkAndNeverBlocks) {
+  const WithoutKernelTimeout only_the_queue;
   const RawListener listener(bench_.settings("ws2").mesh.listen, 64 * 1024);
   ASSERT_TRUE(listener.listening());
   bench_.start("ws1");
@@ -339,6 +373,7 @@ TEST_F(RawAnswer, AFullQueueEndsTheLinkAndNeverBlocks) {
 }
 
 TEST_F(RawAnswer, TheEndWaitsForNoPeerThatDoesNotRead) {
+  const WithoutKernelTimeout only_the_linger;
   const RawListener listener(bench_.settings("ws2").mesh.listen, 64 * 1024);
   bench_.start("ws1");
   const RawPeer deaf = answer(listener);
