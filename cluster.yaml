@@ -29,7 +29,7 @@ replicas: 2
 ack: 2
 
 storage:
-  # The store's folder, on a local disk. {node} expands to the node's id.
+  # The store's folder, on a local disk and relative to this file. {node} expands to the node's id.
   path: data/{node}
   # The maximum size of the store. The file is sparse, so it takes only the space in use.
   map_size: 64GiB

@@ -77,6 +77,7 @@ struct DocumentRule {
 
 struct StorageSettings {
   std::string path = "data/{node}";  ///< folder of the store; `{node}` stands for the node's id
+  std::string relative_path;         ///< as in the file, if config::load_cluster() has made `path` absolute
   Durability durability = Durability::sync;
   INKMESH_STORAGE_SETTINGS(INKMESH_SETTING_FIELD)
 };

@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <filesystem>
 #include <string>
+#include <system_error>
 
 #include "base/cluster_config.h"
+#include "base/json_writer.h"
 
 namespace inkmesh::config {
 namespace {
@@ -62,6 +65,31 @@ void check_paths(const ClusterConfig& config, std::vector<ConfigMistake>& mistak
     check_path(config, key + "secret_file", config.webhooks[i].secret_file, mistakes);
     check_path(config, key + "ca_file", config.webhooks[i].ca_file, mistakes);
   }
+}
+
+void resolve_storage_path(const std::string& file, StorageSettings& storage) {
+  namespace fs = std::filesystem;
+  if (fs::path(storage.path).is_absolute()) return;
+  // The file itself may be a link that an update points elsewhere.
+  fs::path base = fs::canonical(fs::absolute(file).parent_path());
+  std::error_code is_missing;
+  if (fs::equivalent(base, "/etc/inkmesh", is_missing)) base = "/var/lib/inkmesh";
+  storage.relative_path = storage.path;
+  storage.path = base / storage.path;
+}
+
+void require_no_stray_store(const std::string& file, const StorageSettings& storage, const NodeId& node) {
+  namespace fs = std::filesystem;
+  if (storage.relative_path.empty()) return;
+  const fs::path stray = path_of(storage.relative_path, node);
+  const std::string used = path_of(storage.path, node);
+  std::error_code is_missing;
+  if (!fs::exists(stray / "data.mdb", is_missing) || fs::equivalent(stray, used, is_missing)) return;
+  throw ConfigError(file, {{0, "storage.path",
+                            "a relative path no longer begins in the working directory, so " + node + " would use " +
+                                used + " and not its store in " + fs::absolute(stray).string() +
+                                ". To keep that store, write under storage: path: " +
+                                json_string(fs::absolute(storage.relative_path).string())}});
 }
 
 }  // namespace inkmesh::config

@@ -557,6 +557,7 @@ ClusterConfig load_cluster(const std::string& path) {
   Mistakes mistakes = unprotected(config);
   check_paths(config, mistakes);
   if (!mistakes.empty()) throw ConfigError(path, std::move(mistakes));
+  resolve_storage_path(path, config.storage);
   return config;
 }
 

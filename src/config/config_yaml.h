@@ -31,7 +31,7 @@ class ConfigError : public std::runtime_error {
 };
 
 /// Reads a cluster file of at most 1 MiB. Throws ConfigError, also if the file cannot be read, if a path needs a shell to
-/// expand it, and if strangers could use the cluster although the file does not say that it is meant.
+/// expand it, and if strangers could use the cluster although the file does not say that it is meant. `storage.path` becomes absolute.
 ClusterConfig load_cluster(const std::string& path);
 
 /// Reads the text of a cluster file. Mistakes are reported with `file` as its name. Throws ConfigError.

@@ -27,7 +27,7 @@ TEST(ConfigYaml, TheRepositorysFileHasTheDefaults) {
   const ClusterConfig defaults;
   EXPECT_EQ(config.replicas, defaults.replicas);
   EXPECT_EQ(config.ack, defaults.ack);
-  EXPECT_EQ(config.storage.path, defaults.storage.path);
+  EXPECT_EQ(config.storage.relative_path, defaults.storage.path);
   EXPECT_EQ(config.storage.durability, defaults.storage.durability);
   EXPECT_EQ(config.limits.back_end_publish_per_s, defaults.limits.back_end_publish_per_s);
 }

@@ -11,6 +11,7 @@
 #include "cli/admin/own_node.h"
 #include "cli/common/commands.h"
 #include "cli/common/usage_error.h"
+#include "config/config_paths.h"
 #include "config/config_yaml.h"
 #include "wiring/wiring.h"
 
@@ -30,6 +31,7 @@ int run_node(const NodeArguments& arguments) {
       arguments.node.empty() ? own_nodes(cluster, arguments.config) : std::vector{arguments.node};
   if (own.size() > 1) throw UsageError("this machine has the addresses of " + joined(own) + ": choose one with --node");
   const NodeId& id = own.front();
+  config::require_no_stray_store(arguments.config, cluster.storage, id);
   // A node that is leaving is only on the list in its store.
   std::error_code unreadable;
   if (!std::filesystem::exists(path_of(cluster.storage.path, id) + "/data.mdb", unreadable))

@@ -157,13 +157,19 @@ class ApplyCommand {
     return std::move(outcome.output);
   }
 
+  /// On the machines, a relative path does not begin in this folder.
+  static const std::string& written_path(const StorageSettings& storage) {
+    return storage.relative_path.empty() ? storage.path : storage.relative_path;
+  }
+
   /// A node would start empty at a new `storage.path`, and all nodes would do so.
   void require_stores() const {
+    const std::string& path = written_path(setup_.cluster().storage);
     for (const auto& [node, host] : plan_.installs) {
       const std::optional<ClusterConfig>& installed = facts_.at(host).cluster;
-      if (!installed || installed->storage.path == setup_.cluster().storage.path) continue;
+      if (!installed || installed->storage.path == path) continue;
       const std::string before = path_of(installed->storage.path, node);
-      const std::string after = path_of(setup_.cluster().storage.path, node);
+      const std::string after = path_of(path, node);
       const char* const script = R"(cd /var/lib/inkmesh; [ ! -e "$1/data.mdb" ] || [ -e "$2/data.mdb" ])";
       if (machines_.run(host, with_arguments({before, after}, script)).code == 0) continue;
       throw UsageError(std::string("no machine was changed, because storage.path would leave the store ")
@@ -294,7 +300,7 @@ cd /run/inkmesh-apply
   void retire() {
     for (const NodeAt& place : plan_.retires) {
       const ClusterConfig installed = facts_.at(place.host).cluster.value_or(setup_.cluster());
-      std::vector<std::string> arguments{place.node, path_of(installed.storage.path, place.node)};
+      std::vector<std::string> arguments{place.node, path_of(written_path(installed.storage), place.node)};
       const auto is_there = [&place](const NodeAt& other) { return other.host == place.host; };
       const bool is_last = std::none_of(wanted_.listed.begin(), wanted_.listed.end(), is_there) &&
                            std::find_if(plan_.retires.rbegin(), plan_.retires.rend(), is_there)->node == place.node;

@@ -180,8 +180,6 @@ int run_restore(const RestoreArguments& arguments) {
   install(staging, folder);
 
   console.clear();
-  if (fs::path(cluster.storage.path).is_relative())
-    console.warn("storage.path is relative, so the node finds " + folder + " only if it starts in the matching folder");
   if (damage.empty() && manifest.complete_us != 0) {
     console.say(folder + " has " + manifest.coverage() + ". Start the nodes once all are restored");
     return kOk;

@@ -150,28 +150,13 @@ std::string unasked_token(const ClusterConfig& cluster, const std::string& url) 
 }
 
 std::string store_folder(const ClusterConfig& cluster, const std::string& node) {
-  const std::filesystem::path path = path_of(cluster.storage.path, node);
-  if (path.is_absolute()) return path;
-  const std::optional<ClusterConfig> of_service = config_of_service();
-  const auto has_same_address = [&cluster](const NodeSettings& listed) {
-    const NodeSettings* const same = find_node(cluster.nodes, listed.id);
-    return same != nullptr && format_address(same->mesh.advertise) == format_address(listed.mesh.advertise);
-  };
-  const bool is_of_service = of_service && of_service->storage.path == cluster.storage.path &&
-                             std::any_of(of_service->nodes.begin(), of_service->nodes.end(), has_same_address);
-  // All instances of the service have the same folder unless the operator has changed one.
-  const std::string base = is_of_service && !std::filesystem::exists(path)
-                               ? Service(valid_node_id(node) ? node : cluster.nodes.front().id).working_folder()
-                               : std::string();
-  return std::filesystem::absolute(base / path).lexically_normal();
+  return std::filesystem::path(path_of(cluster.storage.path, node)).lexically_normal();
 }
 
 bool is_store_of_service(const NodeId& node, const std::string& folder) {
   const std::optional<ClusterConfig> cluster = config_of_service();
   std::error_code is_missing;
-  return cluster && std::filesystem::equivalent(
-                        Service(node).working_folder() / std::filesystem::path(path_of(cluster->storage.path, node)),
-                        folder, is_missing);
+  return cluster && std::filesystem::equivalent(store_folder(*cluster, node), folder, is_missing);
 }
 
 }  // namespace inkmesh::cli

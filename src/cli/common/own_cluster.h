@@ -37,8 +37,7 @@ std::string token_for(const std::string& url, const std::string& given, const st
 /// not get a token. If its secret is unusable, it says so and returns none, because the address may need no token.
 std::string unasked_token(const ClusterConfig& cluster, const std::string& url);
 
-/// The absolute path of a node's store. A relative `storage.path` begins where the service runs, if the service has the same one in its
-/// cluster file and the current folder has no such store.
+/// The absolute path of a node's store. `cluster`: from config::load_cluster().
 std::string store_folder(const ClusterConfig& cluster, const std::string& node);
 
 /// True if the service would run that node on this folder.

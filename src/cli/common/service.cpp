@@ -35,10 +35,6 @@ bool Service::is_in_use() const {
   return !state.empty() && (state != "inactive" || property("UnitFileState") == "enabled");
 }
 
-std::string Service::working_folder() const {
-  return property("WorkingDirectory");
-}
-
 void Service::restart() const {
   if (std::system(("systemctl try-restart " + unit_).c_str()) == 0) return;
   throw std::runtime_error(unit_ + " did not start again: its log has the reason (journalctl -u " + unit_ +

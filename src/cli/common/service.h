@@ -23,8 +23,6 @@ class Service {
   pid_t main_pid() const;
   /// It runs, is being restarted, or starts at the next boot. False without systemd.
   bool is_in_use() const;
-  /// Where relative paths of its cluster file begin. Empty if the service is not installed, or systemd does not run.
-  std::string working_folder() const;
 
   /// Waits until the node runs. A service that was stopped stays stopped. Throws std::runtime_error.
   void restart() const;

@@ -1,12 +1,12 @@
 // A node that cannot start tells why and what to do. After that remedy it has all its strokes.
 import assert from 'node:assert/strict';
-import { rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { format4, unpack } from '../../compat/released.mjs';
 import { STORAGE } from '../../compat/scene.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
-import { run } from '../support/process.mjs';
+import { Child, run, until } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
 
 let cluster;
@@ -74,6 +74,35 @@ it('with a wrong --node, although storage.path leads to the store of a listed no
   await assertNotListed();
   listed.start();
   await listed.ready();
+});
+
+it('if a relative storage.path would leave a store behind, and otherwise the working directory does not matter', async (test) => {
+  const single = await Cluster.start({ nodes: 1, settings: { storage: { path: 'data/{node}' } } });
+  test.after(() => single.stop());
+  const [only] = single.nodes;
+  const { cluster_id: id } = await until('the cluster has an id', async () => {
+    const status = await only.status();
+    return status.cluster_id && status;
+  });
+  const assertSameStore = async (file, cwd) => {
+    await only.child.stop();
+    only.child = new Child(inkmesh, ['node', '--config', file], { cwd });
+    await only.ready();
+    assert.equal((await only.status()).cluster_id, id);
+  };
+  const other = path.join(single.folder, 'other');
+  await mkdir(other);
+  await assertSameStore(single.configFile, other);
+  await assertSameStore('../cluster.yaml', other);
+
+  // Release 1.0.0 looked under the working directory.
+  const moved = path.join(other, 'cluster.yaml');
+  await copyFile(single.configFile, moved);
+  const { code, stderr } = await run(inkmesh, ['node', '--config', moved], { cwd: single.folder });
+  assert.equal(code, 2, stderr);
+  const [line] = /path: ".*"/.exec(stderr);
+  await writeFile(moved, (await readFile(moved, 'utf8')).replace('path: data/{node}', line));
+  await assertSameStore(moved, other);
 });
 
 it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
