@@ -98,6 +98,8 @@ class Core {
   bool has_backlog() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
+  /// Histories are incomplete only because a restarted node might have been rolled back. That can last for days, so nobody should wait.
+  bool lacks_only_witnesses() const;
   /// False while a starting node has not learned of the deletions of the time when it was down, and while the cluster shuts it out.
   bool knows_deletions() const;
   /// False as well while the node may have lost revocations. It must accept no token then.

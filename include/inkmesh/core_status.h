@@ -99,6 +99,8 @@ struct CoreStatus {
   bool needs_resync = false;
   ResyncReason resync_reason{};  ///< while needs_resync
   bool lists_differ = false;     ///< some node has another node list, replicas or ack, or is not on ours
+  /// Silent peers that alone could tell whether a restarted node was rolled back. No history is complete here without them.
+  std::vector<NodeId> missing_witnesses;
   ListChangeStatus list_change;
   std::string cluster_id;               ///< 16 hexadecimal digits; empty: the cluster has none yet
   std::vector<NodeId> removed_by;       ///< peers that say that this node was removed from the cluster

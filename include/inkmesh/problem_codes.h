@@ -31,6 +31,7 @@
   X(unreachable, reason, "The peers do not find this process at the node's mesh address.", "Correct the address in the cluster file, or the network.") \
   X(first_start, problem, "Nodes with an empty store wait for each other.", "Start every listed node.") \
   X(resyncing, problem, "The node's store is new, restored or damaged, and is being refilled.", "Keep all nodes running until the resync ends.") \
+  X(restart_unconfirmed, problem, "A node has restarted while another is away, so histories are not `complete`. People can still work.", "Start the missing node. If it is permanently lost, remove it from the cluster file.") \
   X(no_quorum, problem, "The node reaches too few nodes to acknowledge strokes.", "Start the missing nodes, or repair the network.") \
   X(standins_in_use, problem, "Other nodes store strokes in place of a home that is down or slow.", "Start that home, or check its disk and network.") \
   X(peer_down, problem, "A peer has stopped answering.", "Start it again, or repair the network.") \

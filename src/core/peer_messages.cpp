@@ -40,6 +40,7 @@ void Core::Parts::check_session(NodeIx peer) {
     interest.forget(peer);
     // Before anti-entropy begins: it confirms nothing to the peer until the search has ended.
     replication.begin_search(peer);
+    anti_entropy.on_new_process(peer, settings.state.node(cluster.id(peer)).epoch == membership.process(peer).epoch);
     peer_sender.forget(peer);
     list_change.on_new_process(peer);
     // The process may have dialled this node when another one was the peer. It learns at once that its frames count.

@@ -19,11 +19,18 @@ namespace {
 
 constexpr std::size_t kChannelsReported = 24;
 constexpr const char* kAwaitsCalls = "starting: the node waits for its peers to connect";
+constexpr const char* kUnplaced =
+    "starting: the node's store is empty, so it acknowledges nothing until it has met a member of the cluster or "
+    "every listed node";
 
 }  // namespace
 
 CoreStatus Core::status() const {
   return parts_->status();
+}
+
+bool Core::lacks_only_witnesses() const {
+  return !parts_->anti_entropy.missing_witnesses().empty();
 }
 
 std::vector<Waiting> Core::waiting() const {
@@ -43,6 +50,7 @@ std::vector<Problem> Core::Parts::not_ready_reasons() const {
 const char* Core::Parts::waits_for() const {
   if (const char* const waits = was_ready ? nullptr : start_waits_for()) return waits;
   if (awaits_calls()) return kAwaitsCalls;
+  if (hellos.is_unplaced() && !hellos.role().excluded) return kUnplaced;
   if (!checks_tokens || !lost_revocations.are_possible()) return nullptr;
   return "starting: the node's store is new or has lost data, so it accepts no token until more peers have told it "
          "which ones were revoked";
@@ -66,8 +74,10 @@ const char* Core::Parts::start_waits_for() const {
       state.needs_resync() == ResyncReason::other_list ? core::kStartOtherListMs : core::kStartHandoverMs;
   if ((up_ms < handover_ms && membership.expects_call()) || awaits_calls()) return kAwaitsCalls;
   // A peer that calls back late gets the same time for its handover.
-  const bool is_early = up_ms < handover_ms || (awaited_calls_ms != 0 && turn.ms() < awaited_calls_ms + handover_ms);
+  const MonotonicMs awaited_ms = std::max(awaited_calls_ms, hellos.unplaced_ms());
+  const bool is_early = up_ms < handover_ms || (awaited_ms != 0 && turn.ms() < awaited_ms + handover_ms);
   if (is_early && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
+  if (hellos.is_unplaced() && !hellos.role().excluded) return kUnplaced;
   if (!deletions.known()) return "starting: the node does not know yet which channels were deleted";
   return nullptr;
 }
@@ -80,6 +90,8 @@ CoreStatus Core::Parts::status() {
   status.ready = status.not_ready_reasons.empty();
   status.needs_resync = anti_entropy.needs_resync();
   if (const auto because = state.needs_resync()) status.resync_reason = *because;
+  for (const NodeIx node : anti_entropy.missing_witnesses())
+    status.missing_witnesses.push_back(cluster.id(node));
   status.strokes_ahead = clocks.strokes_ahead();
   status.clock_lead_ms = clocks.lead_ms();
   status.lists_differ = membership.lists_differ();
@@ -109,7 +121,7 @@ CoreStatus Core::Parts::status() {
     peer.duplicate = membership.rivals().duplicate(node);
     peer.other_version = membership.other_version(node);
     peer.resync_waits = anti_entropy.resync_waits_for(node);
-    peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
+    peer.handed_over = membership.up(node) && anti_entropy.is_settled(node);
     // A channel may have been deleted several times. A new node that was never heard has none.
     if (cluster.layout().has(node) || membership.was_heard(node)) {
       const std::uint64_t missing = copies.missing_at(node, deletions_log) - former_readers.notices_missing_at(node);

@@ -27,7 +27,7 @@ bool Core::is_covered_by(const std::vector<NodeId>& peers) const {
   };
   if (parts_->membership.lists_differ()) return false;
   if (cluster.replicas() == 0) return std::none_of(cluster.peers().begin(), cluster.peers().end(), is_silent);
-  return !parts_->membership.could_acknowledge(is_silent);
+  return !parts_->anti_entropy.may_be_only_at(is_silent);
 }
 
 void Core::list_connections(const ConnectionsWanted& wanted, bool (*is_wanted)(ConnId), ConnectionPage& page) const {

@@ -26,7 +26,8 @@ struct LimitsTest : testing::Test {
     return settings;
   }
   LimitsTest() {
-    turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), ConnOpened{1, "ann"}});
+    turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1", core.hello().list_hash),
+          ConnOpened{1, "ann"}});
     turn({hears(InterestFull{})});
   }
   Event hears(LinkMessage message) {

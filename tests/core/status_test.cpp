@@ -1,4 +1,5 @@
 // What a core says of itself when it is not whole.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -174,9 +175,13 @@ TEST(Readiness, ANodeIsNotReadyUntilThePeersThatAnswerItCallBack) {
   EXPECT_EQ(texts_of(nodes.core->status().not_ready_reasons), std::vector<std::string>{});
 }
 
-TEST(Readiness, ANodeThatReachesNobodyBecomesReady) {
+TEST(Readiness, AnEmptyNodeThatReachesNobodyWaitsForAMember) {
   ThreeNodes nodes;
   nodes.up.clear();
+  nodes.run(10'000);
+  EXPECT_THAT(texts_of(nodes.core->status().not_ready_reasons),
+              testing::ElementsAre(testing::HasSubstr("store is empty")));
+  nodes.up = {"ws2"};
   nodes.run(10'000);
   EXPECT_EQ(texts_of(nodes.core->status().not_ready_reasons), std::vector<std::string>{});
 }

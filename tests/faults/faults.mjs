@@ -9,7 +9,6 @@ import { ROLLBACKS } from './rollback_faults.mjs';
 /**
  * summary: one line for --list. plan(random, ids): the random details. claims(plan): used resources. hosts(plan): affected
  * nodes. about(plan): text for the output. begin(world, fault). heal(world, fault): ends it and returns {hadEffect, how}.
- * needsWitness: only a peer can tell the node of its loss.
  * losesDisk: strokes on one disk are lost. canBePermanent: for --stay. shortestMs: the least time for an effect.
  * usesOtherStore: a process starts without its node's store. needsIdleOperator: only in rounds without a procedure.
  * beforeRound(world, fault) and afterRound(world, fault, operator) run while no fault is active.

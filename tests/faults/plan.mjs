@@ -73,8 +73,6 @@ export function planRounds({ seed, settings, lengthMs, kinds, procedures, ...lim
     const takesStore = ({ kind, node }) =>
       round.nodes.includes(node) && (FAULTS[kind].losesDisk || FAULTS[kind].usesOtherStore);
     if (removes) round.faults = round.faults.filter((fault) => !takesStore(fault));
-    // A node that needs no peer for `complete` may answer before a peer has told it of its rollback.
-    if (round.ids.length <= settings.ack) round.faults = round.faults.filter(({ kind }) => !FAULTS[kind].needsWitness);
   }
   rounds.flatMap(({ faults }) => faults).forEach((fault, i) => Object.assign(fault, { id: i + 1 }));
   return rounds;

@@ -33,6 +33,8 @@ it('a seed decides the rounds, which use every procedure and fault, and lose at 
     );
     const takesDisk = ['remove_dead', 'give_up', 'replace', 'restore', 'put_back', 'lose_disks'].includes(procedure);
     assert.ok(faults.filter(({ kind }) => FAULTS[kind].losesDisk).length <= (takesDisk ? 0 : 1), procedure);
-    assert.ok(ids.length > 2 || faults.every(({ kind }) => kind !== 'snapshot'), procedure);
   }
+  const rollsBackPair = ({ ids, faults }) =>
+    ids.length === 2 && faults.some(({ kind, down }) => kind === 'snapshot' && down.length === 2);
+  assert.ok(rounds.some(rollsBackPair));
 });

@@ -27,8 +27,7 @@ const afterKill = ({ details = () => ({}), damage, ...fields }) =>
     canBePermanent: false,
     plan(random, ids) {
       const [node, other] = random.shuffled(ids);
-      // Of two nodes, the other is the only witness.
-      return { node, down: ids.length > 2 ? [node, other] : [node], ...details(random) };
+      return { node, down: [node, other], ...details(random) };
     },
     claims: ({ down }) => down.map((id) => `host ${id}`),
     hosts: ({ down }) => down,
@@ -93,7 +92,6 @@ export const ROLLBACKS = {
 
   snapshot: afterKill({
     summary: 'SIGKILL, then its disk is set back to a snapshot; it starts without --restored',
-    needsWitness: true,
     async beforeRound({ lab }, { node }) {
       const { disk, image } = lab.places.get(node);
       // One shell, so that an interrupted run leaves no frozen file system.

@@ -101,7 +101,7 @@ sim_run(sim liar_gap 116497 1 --liar)
 sim_run(sim liar_clock 200380 1 --liar)
 # A retried removal of unknown strokes waits for silent peers, and must still be answered within a second.
 sim_run(sim liar_retry 17704 1 --liar)
-# A peer remembers a high count of commits from a node's earlier disk, which makes it no witness of a rollback.
+# A disk is rolled back while the only peer that could tell remembers just the node's earlier disk.
 sim_run(sim earlier_disk 70360 1)
 # All nodes crash just after one that still resyncs has put a shorter list in force. The operator goes back to the old file.
 sim_run(sim resync_leads 14394 1 --liar)

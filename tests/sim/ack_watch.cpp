@@ -13,6 +13,7 @@ void AckWatch::on_publish(NodeIndex node, const Publish& publish) {
   if (options_.ack_us == 0) return;
   const Key key{node, nodes_[node]->starts(), publish.conn, publish.id};
   requests_[key] = Request{agenda_.now(), publish.channel, publish.client, publish.op, publish.retry, false, false};
+  requests_[key].lacks_member = lacks_member(node);
   agenda_.after(options_.ack_us / 2, [this, key] { check_halfway(key); });
   agenda_.after(options_.ack_us, [this, key] { check(key); });
 }
@@ -39,6 +40,14 @@ std::vector<NodeIndex> AckWatch::helpers(NodeIndex node, SimUs since) const {
     if (network_.whole_since(node, other, since) && network_.whole_since(other, node, since)) helpers.push_back(other);
   }
   return helpers;
+}
+
+bool AckWatch::lacks_member(NodeIndex node) const {
+  const auto is_new = [this](NodeIndex one) { return nodes_[one]->core().hello().profile.may_lack_strokes; };
+  if (!is_new(node)) return false;
+  const std::vector<NodeIndex> reached = helpers(node, agenda_.now() - std::min(agenda_.now(), options_.ack_calm_us));
+  return reached.size() + 1 < nodes_[node]->in_force().nodes.size() &&
+         std::all_of(reached.begin(), reached.end(), is_new);
 }
 
 bool AckWatch::only_elsewhere(const Request& request, NodeIndex node, std::vector<NodeIndex> helpers) const {
@@ -84,6 +93,7 @@ void AckWatch::check(const Key& key) {
   for (const NodeIndex helper : helpers)
     reached.push_back(nodes_[helper]->id());
   if (!is_quorum(nodes_[node]->in_force(), reached) || !is_quorum(nodes_[node]->given(), reached)) return;
+  if (request.lacks_member) return;
   ++due_;
   if (request.answered || request.lacks_pull || checker_.channels().at(request.channel).delete_asked) return;
   if (request.retry && (request.out_of_reach || only_elsewhere(request, node, helpers))) return;

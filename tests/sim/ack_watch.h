@@ -59,12 +59,15 @@ class AckWatch {
     bool answered = false;
     bool out_of_reach = false;  ///< after half of the time only unreachable nodes had the stroke
     bool lacks_pull = false;    ///< after half of the time a helper could start no pull
+    bool lacks_member = false;  ///< see lacks_member()
   };
 
   void check_halfway(const Key& key);
   void check(const Key& key);
   /// The nodes that could store a copy from `since` until now.
   std::vector<NodeIndex> helpers(NodeIndex node, SimUs since) const;
+  /// The node and its helpers have empty stores, and a node that they do not reach may be the cluster.
+  bool lacks_member(NodeIndex node) const;
   /// The stroke is stored, but neither on that node nor on any of its helpers.
   bool only_elsewhere(const Request& request, NodeIndex node, std::vector<NodeIndex> helpers) const;
 

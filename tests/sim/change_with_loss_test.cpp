@@ -407,8 +407,7 @@ TEST(ChangeWithLoss, ANodeHasLeftOnlyIfTheOthersHaveItsDrawings) {
   EXPECT_GT(premature_notices, 0U) << "the seeds must include cases in which `removed_by` proves nothing";
 }
 
-// Such nodes cannot tell that they are no new cluster, so the members' `complete` is wrong until they meet (docs/internals/decisions.md).
-TEST(ChangeWithLoss, StrokesThatOnlyEmptyStoresHaveAcknowledgedReachTheMembers) {
+TEST(ChangeWithLoss, EmptyStoresAcknowledgeNothingUntilTheyReachAMember) {
   struct Addition {
     unsigned before;
     unsigned after;
@@ -431,8 +430,10 @@ TEST(ChangeWithLoss, StrokesThatOnlyEmptyStoresHaveAcknowledgedReachTheMembers) 
     early.set_stay(true);
     for (unsigned number = 0; number < kDrawings; ++number)
       early.publish(drawing(number));
-    ASSERT_TRUE(change.acknowledged(early, 15_s));
+    world.run_for(15_s);
+    EXPECT_EQ(early.outbox(), kDrawings);
     world.network().heal_all();
+    ASSERT_TRUE(change.acknowledged(early, 15_s));
     change.finish();
   }
 }

@@ -46,15 +46,13 @@ class LoneStroke : public Scene, public testing::Test {
     author.publish(kDrawing);
     EXPECT_TRUE(acknowledged(author, 2_s));
     world.run_for(1_s);
-    world.node(1).crash(false);
-    world.node(2).crash(false);
+    world.network().isolate(0);
     author.publish(kDrawing);
     world.run_for(200_ms);
     EXPECT_EQ(reader.subscription(kDrawing).strokes.size(), 2U);
     author.stop();
     world.node(0).crash(false);
-    world.node(1).start();
-    world.node(2).start();
+    world.network().heal_all();
     reader.reconnect(1);
     world.run_for(6_s);
     EXPECT_TRUE(reader.subscription(kDrawing).complete);

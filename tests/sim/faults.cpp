@@ -159,21 +159,11 @@ void Faults::back_up() {
   const NodeIndex node = any_node();
   world_.note(world_.node(node).id() + "'s store is backed up");
   backups_[node] = world_.node(node).store().backup();
-  for (NodeIndex peer = 0; peer < world_.size(); ++peer)
-    witnessed_at_backup_[{node, peer}] = world_.node(peer).state().node(world_.node(node).id()).witnessed.commits;
 }
 
 void Faults::set_back(NodeIndex index) {
   SimNode& node = world_.node(index);
   if (has_set_back_ || node.up() || !backups_[index] || !world_.checker().expendable(index)) return;
-  store::MemoryStore snapshot;
-  snapshot.restore(*backups_[index]);
-  for (NodeIndex peer = 0; peer < world_.size(); ++peer) {
-    const std::uint64_t witnessed = world_.node(peer).state().node(node.id()).witnessed.commits;
-    // A higher count from before the backup is that of an earlier disk, and tells nothing of the lost writes.
-    const bool is_witness = witnessed > snapshot.position() && witnessed != witnessed_at_backup_.at({index, peer});
-    if (peer != index && !is_witness) return;
-  }
   has_set_back_ = true;
   world_.set_back(index, *backups_[index]);
 }
@@ -283,11 +273,22 @@ void Faults::cut_client() {
 
 // ---- the end
 
+bool Faults::leaves_only_new_stores(NodeIndex lost) const {
+  bool has_new = false;
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    if (node == lost) continue;
+    const NodeState state = world_.node(node).state();
+    if (state.complete_for != 0) return false;
+    has_new = has_new || state.resync_reason == ResyncReason::new_or_lost;
+  }
+  return has_new;
+}
+
 void Faults::lose_one_for_good() {
   const NodeIndex first = any_node();
   for (NodeIndex i = 0; i < world_.size(); ++i) {
     const auto node = static_cast<NodeIndex>((first + i) % world_.size());
-    if (!world_.checker().expendable(node)) continue;
+    if (!world_.checker().expendable(node) || leaves_only_new_stores(node)) continue;
     world_.node(node).on_crash = nullptr;
     world_.node(node).crash(true);
     world_.lose_disk(node);

@@ -1,10 +1,7 @@
 // The faults of the first phase, at times and places that the options and the seed decide.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <memory>
-#include <utility>
 #include <vector>
 
 #include "options.h"
@@ -45,15 +42,15 @@ class Faults {
   void swap(NodeIndex refilled);
   /// See Options::sets_disk_back. The node is about to start.
   void set_back(NodeIndex node);
+  /// An empty store would rightly wait for that node, because it reaches no member.
+  bool leaves_only_new_stores(NodeIndex lost) const;
   void lose_one_for_good();
 
   World& world_;
   const Options& options_;
   Random random_;
   std::vector<std::shared_ptr<const store::MemoryStore::Backup>> backups_;  ///< the latest of each node
-  /// By node and peer: the commit of the node that the peer knew of at the time of that backup.
-  std::map<std::pair<NodeIndex, NodeIndex>, std::uint64_t> witnessed_at_backup_;
-  unsigned lost_ = 0;  ///< strokes
+  unsigned lost_ = 0;                                                       ///< strokes
   bool has_set_back_ = false;
   bool over_ = false;
 };

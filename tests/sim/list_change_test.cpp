@@ -268,7 +268,7 @@ TEST(ListChange, ANewNodeReplacesADeadOneInOneChange) {
   EXPECT_GT(cluster.world.node(3).core().status().channels, Cluster::kDrawings / 2);
 }
 
-TEST(ListChange, NewNodesTellOfStrokesThatTheyHaveAcknowledgedAloneBeforeARestart) {
+TEST(ListChange, NewNodesTellOfStrokesThatTheyHaveStoredAloneBeforeARestart) {
   Cluster cluster(calm(6, 2, 2), 3);
   World& world = cluster.world;
   cluster.reload(first(6));
@@ -279,7 +279,7 @@ TEST(ListChange, NewNodesTellOfStrokesThatTheyHaveAcknowledgedAloneBeforeARestar
   SimClient& early = world.client("early", 3);
   early.set_stay(true);
   early.publish(drawing(1));
-  ASSERT_TRUE(world.run_until_true([&] { return early.outbox() == 0; }, 10_s));
+  EXPECT_FALSE(world.run_until_true([&] { return early.outbox() == 0; }, 10_s));
   for (NodeIndex node = 0; node < 5; ++node) {
     world.node(node).crash(false);
     world.node(node).start();

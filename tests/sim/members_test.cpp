@@ -99,7 +99,7 @@ TEST(ClusterId, HalvesThatStartInAPartitionBecomeOneCluster) {
   world.client("left", 0).publish(drawing(1));
   world.client("right", 3).publish(drawing(1));
   world.run_for(8_s);
-  EXPECT_EQ(world.checker().acks(), 2U);
+  EXPECT_EQ(world.checker().acks(), 0U);
   EXPECT_THAT(ids(world), ElementsAre(""));
   world.network().heal_all();
   world.run_for(3_s);

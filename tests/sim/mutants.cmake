@@ -48,6 +48,8 @@ inkmesh_labels_need(sim inkmesh_mutants inkmesh_mutant_tests)
 # Random seeds seldom meet these bugs. Each must fail the test that stands beside it.
 file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
 foreach(pair
+    trust_restarted_nodes=Restarts.BesideAFailureLeaveHistoriesIncompleteAtAllNodes
+    acknowledge_while_unplaced=Starting.EmptyNodesDoNothingUntilTheyHaveMetAllOthers
     forget_returned_homes=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
     forget_unconfirmed=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
     count_given_copies=ExtraCopies.AHomeStopsCountingACopyThatWasDropped

@@ -200,10 +200,7 @@ void draw_mistakes(Random random, Options& options, bool are_wanted) {
 
 /// Has its own random numbers, so that it does not change other draws of the seed.
 void draw_set_back(Random random, Options& options) {
-  // "What is not covered" in docs/reference/reliability.md: a node that needs no peer for `complete` may answer before it meets a witness.
-  const bool needs_peer = options.nodes > options.ack && options.machines == 0;
-  if (!needs_peer || options.list_change != ListChange::none || options.crash_every_us == 0 || !random.chance(500))
-    return;
+  if (options.list_change != ListChange::none || options.crash_every_us == 0 || !random.chance(500)) return;
   options.sets_disk_back = true;
   options.backup_every_us = random.between(500, 3000) * 1000;
 }

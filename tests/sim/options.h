@@ -92,9 +92,8 @@ struct Options {
   SimUs impair_every_us = 0;       ///< browsers refuse a node, or all nodes, for a while
   std::int64_t clock_skew_ms_max = 0;
   SimUs clock_jump_every_us = 0;
-  SimUs backup_every_us = 0;  ///< backs up a node's store; it may replace a lost disk
-  bool sets_disk_back =
-      false;  ///< once, a backup replaces a disk without `--restored`, if the peers have seen later commits
+  SimUs backup_every_us = 0;    ///< backs up a node's store; it may replace a lost disk
+  bool sets_disk_back = false;  ///< once, a backup replaces a disk without `--restored`
   ListChange list_change = ListChange::none;
   bool by_reload = false;  ///< false: nodes are restarted with the new file
   bool remembers_list =

@@ -4,6 +4,8 @@
 
 #include <memory>
 #include <string>
+#include <tuple>
+#include <vector>
 
 #include "inkmesh/core_status.h"
 #include "scene.h"
@@ -163,6 +165,106 @@ TEST_F(SetBack, AProcessThatWasRolledBackStops) {
   EXPECT_THAT(world.checker().first_violation().value().text, testing::HasSubstr("rolled back"));
 }
 
+enum class Bystander { none, down, cut_off, paused };
+
+/// ws1 acknowledges strokes together with ws2, and no other node learns of them. Then ws2 fails, and the disk of ws1 goes back.
+class WithoutWitness : public testing::TestWithParam<std::tuple<unsigned, Bystander>> {};
+
+TEST_P(WithoutWitness, NoHistoryIsCompleteUntilItReturns) {
+  const auto [nodes, bystander] = GetParam();
+  Scene scene(calm(nodes, 2, 2));
+  World& world = scene.world;
+  const auto snapshot = world.node(0).store().backup();
+  for (NodeIndex other = 2; other < nodes; ++other) {
+    if (bystander == Bystander::down) world.node(other).crash(true);
+    if (bystander == Bystander::paused) world.node(other).pause(world.now() + 8_s);
+    for (const NodeIndex writer : {0U, 1U}) {
+      world.network().cut(writer, other);
+      world.network().cut(other, writer);
+    }
+  }
+  world.run_for(3_s);
+  SimClient& author = world.client("author", 0);
+  author.set_stay(true);
+  for (unsigned stroke = 0; stroke < 20; ++stroke)
+    author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 3_s));
+  world.node(1).crash(true);
+  world.node(0).crash(true);
+  world.set_back(0, *snapshot);
+  world.run_for(6_s);
+  world.network().heal_all();
+  std::vector<SimClient*> readers;
+  for (NodeIndex node = 0; node < nodes; ++node) {
+    if (node == 1) continue;
+    world.node(node).start();
+    readers.push_back(&world.client("reader" + std::to_string(node), node));
+    readers.back()->set_stay(true);
+    readers.back()->subscribe(kDrawing);
+  }
+  world.run_for(10_s);
+  ASSERT_TRUE(scene.holds());
+  for (const SimClient* const reader : readers) {
+    EXPECT_TRUE(reader->subscription(kDrawing).live);
+    EXPECT_FALSE(reader->subscription(kDrawing).complete);
+    EXPECT_THAT(world.node(reader->node()).core().status().missing_witnesses, testing::ElementsAre("ws2"));
+  }
+  world.start();
+  EXPECT_TRUE(scene.converges(10_s));
+}
+
+INSTANTIATE_TEST_SUITE_P(Clusters, WithoutWitness,
+                         testing::Values(std::tuple(2U, Bystander::none), std::tuple(3U, Bystander::down),
+                                         std::tuple(3U, Bystander::cut_off), std::tuple(3U, Bystander::paused),
+                                         std::tuple(5U, Bystander::cut_off), std::tuple(10U, Bystander::cut_off)));
+
+bool is_complete_at(Scene& scene, NodeIndex node) {
+  SimClient& reader = scene.world.client("reader" + std::to_string(scene.world.clients().size()), node);
+  reader.set_stay(true);
+  reader.subscribe(kDrawing);
+  return scene.world.run_until_true([&] { return reader.subscription(kDrawing).complete; }, 3_s);
+}
+
+TEST(Restarts, OneAfterTheOtherLeaveHistoriesComplete) {
+  Scene scene(calm(3, 2, 2));
+  for (NodeIndex node = 0; node < 3; ++node) {
+    scene.world.node(node).crash(false);
+    EXPECT_TRUE(is_complete_at(scene, (node + 1) % 3)) << node;
+    EXPECT_TRUE(is_complete_at(scene, (node + 2) % 3)) << node;
+    scene.world.node(node).start();
+    ASSERT_TRUE(scene.world.run_until_true([&] { return scene.world.node(node).core().status().ready; }, 3_s));
+  }
+}
+
+/// ws2 has run throughout, but cannot tell this from a partition behind which the others have acknowledged strokes.
+TEST(Restarts, BesideAFailureLeaveHistoriesIncompleteAtAllNodes) {
+  Options options = calm(3, 3, 2);
+  options.people = 1;
+  Scene scene(options);
+  scene.world.node(2).crash(true);
+  scene.world.node(0).crash(false);
+  scene.world.run_for(3_s);
+  scene.world.node(0).start();
+  EXPECT_FALSE(is_complete_at(scene, 0));
+  EXPECT_FALSE(is_complete_at(scene, 1));
+  EXPECT_THAT(scene.world.node(1).core().status().missing_witnesses, testing::ElementsAre("ws3"));
+  // Nobody waits for the missing node, not even for an empty document.
+  const Person& person = scene.world.person("yjs:new", 0);
+  EXPECT_TRUE(scene.world.run_until_true([&] { return person.is_done(); }, 500_ms));
+  scene.world.start();
+  EXPECT_TRUE(scene.converges(5_s));
+}
+
+TEST(Restarts, BesideAFailureLeaveHistoriesCompleteIfThereIsAThirdCopy) {
+  Scene scene(calm(5, 3, 3));
+  scene.world.node(0).crash(true);
+  scene.world.node(1).crash(true);
+  scene.world.run_for(3_s);
+  scene.world.node(1).start();
+  for (NodeIndex node = 1; node < 5; ++node)
+    EXPECT_TRUE(is_complete_at(scene, node)) << node;
+}
+
 /// ws2 is restored from a backup while ws1 is down.
 bool accepts_tokens_after_restore(Scene& scene) {
   World& world = scene.world;
@@ -185,15 +287,6 @@ TEST(LostRevocations, AThirdCopyIsEnough) {
   Scene scene(calm(4, 3, 3));
   EXPECT_TRUE(accepts_tokens_after_restore(scene));
   EXPECT_TRUE(scene.world.node(1).core().status().needs_resync);
-}
-
-TEST(LostRevocations, ANewClusterAcceptsTokensOnceItCanAcknowledge) {
-  World world(calm(3, 2, 2));
-  const auto accepts = [&] { return world.node(0).core().knows_revocations(); };
-  world.node(0).start();
-  EXPECT_FALSE(world.run_until_true(accepts, 6_s));
-  world.node(1).start();
-  EXPECT_TRUE(world.run_until_true(accepts, 3_s));
 }
 
 }  // namespace

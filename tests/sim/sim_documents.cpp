@@ -31,12 +31,12 @@ bool SimDocuments::take(Effect& effect, MonotonicMs now_ms) {
   return news.has_value();
 }
 
-void SimDocuments::turn(MonotonicMs now_ms, bool node_is_away) {
+void SimDocuments::turn(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses) {
   for (node::DocumentResult& result : std::exchange(results_, {}))
     documents_.take(result, now_ms);
   for (DocumentRequest& request : std::exchange(requests_, {}))
     documents_.take(std::move(request), now_ms);
-  documents_.advance(now_ms, node_is_away);
+  documents_.advance(now_ms, node_is_away, lacks_only_witnesses);
   for (Event& event : documents_.take_events())
     ports_.feed(std::move(event));
   // These people write less than the size at which a node stops reading: there are no pauses.

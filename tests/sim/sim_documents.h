@@ -31,7 +31,7 @@ class SimDocuments {
   /// Applies an effect that is for documents or their people. Returns false for any other effect.
   bool take(Effect& effect, MonotonicMs now_ms);
   /// Call after the effects of each turn of the core.
-  void turn(MonotonicMs now_ms, bool node_is_away);
+  void turn(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses);
 
   /// When turn() has something to do next.
   MonotonicMs next_ms() const {

@@ -352,7 +352,8 @@ void SimNode::take_turn() {
   if (!step_all(std::move(events), moment, effects)) return;
   if (observer_ != nullptr) observer_->turn_ended(index_, effects);
   apply(effects);
-  if (up() && documents_ != nullptr) documents_->turn(moment.monotonic_ms, core_->node_is_away());
+  if (up() && documents_ != nullptr)
+    documents_->turn(moment.monotonic_ms, core_->node_is_away(), core_->lacks_only_witnesses());
   if (!up()) return;
   advance_surveys();
   check_bounds();

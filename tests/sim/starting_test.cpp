@@ -3,6 +3,7 @@
 
 #include <initializer_list>
 #include <string>
+#include <utility>
 
 #include "inkmesh/core_status.h"
 #include "scene.h"
@@ -77,11 +78,14 @@ TEST(Starting, KeepsWaitingForACallWithoutWhichItAcknowledgesNothing) {
 }
 
 TEST(Starting, ALatePeerThatCannotCallLeavesTheOthersReady) {
-  Scene scene(calm(3, 2, 2), [](World& world) { world.node(2).set_absent(true); });
+  Scene scene(calm(3, 2, 2));
+  for (NodeIndex node = 0; node < 3; ++node)
+    scene.world.node(node).crash(false);
+  for (const NodeIndex node : {0U, 1U})
+    scene.world.node(node).start();
   scene.world.run_for(5_s);
   for (const NodeIndex peer : {0U, 1U})
     scene.world.network().set_astray(2, peer, true);
-  scene.world.node(2).set_absent(false);
   scene.world.node(2).start();
   EXPECT_FALSE(scene.world.run_until_true([&] { return !ready(scene, 0); }, 10_s));
 }
@@ -99,6 +103,38 @@ TEST(Starting, WaitsForCallsAlsoIfItReachedNobodyAtFirst) {
   for (const NodeIndex peer : {1U, 2U})
     scene.world.network().set_astray(peer, 0, false);
   EXPECT_TRUE(becomes_ready(scene, 8_s));
+}
+
+/// The missing node may be a cluster that has run for years.
+TEST(Starting, EmptyNodesDoNothingUntilTheyHaveMetAllOthers) {
+  for (const auto& [nodes, ack] : {std::pair(3U, 2U), std::pair(2U, 1U), std::pair(5U, 2U)}) {
+    for (const NodeIndex missing : {0U, nodes - 1}) {
+      Scene scene(calm(nodes, 2, ack), [missing](World& world) { world.node(missing).set_absent(true); });
+      const NodeIndex node = missing == 0 ? 1 : 0;
+      SimClient& author = scene.world.client("author", node);
+      author.set_stay(true);
+      author.publish("drawing_1");
+      EXPECT_FALSE(scene.acknowledged(author, 6_s)) << nodes;
+      EXPECT_FALSE(ready(scene, node)) << nodes;
+      EXPECT_FALSE(scene.world.node(node).core().knows_revocations()) << nodes;
+      scene.world.node(missing).set_absent(false);
+      scene.world.node(missing).start();
+      EXPECT_TRUE(scene.converges(5_s)) << nodes;
+      EXPECT_TRUE(ready(scene, node)) << nodes;
+    }
+  }
+}
+
+TEST(Starting, AnEmptyNodeNeedsOnlyOneMember) {
+  Scene scene(calm(3, 2, 2));
+  scene.world.node(2).crash(true);
+  scene.world.node(0).crash(true);
+  scene.world.lose_disk(0);
+  scene.world.node(0).start();
+  ASSERT_TRUE(becomes_ready(scene, 6_s));
+  SimClient& author = scene.world.client("author", 0);
+  author.publish("drawing_1");
+  EXPECT_TRUE(scene.acknowledged(author, 2_s));
 }
 
 TEST(Starting, WaitsForTheStrokesThatItMissed) {

@@ -583,8 +583,10 @@ void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>&
 // ---- `live` and `complete` ------------------------------------------------------------------------------------------
 
 bool Subscriptions::awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const {
-  return turn_.ms() < subscriber.since_ms + kAnswerMs && catch_up_.can_complete(log) &&
-         !catch_up_.complete(log, subscriber.round) && !catch_up_.waits_for_distant(log);
+  if (turn_.ms() >= subscriber.since_ms + kAnswerMs || catch_up_.waits_for_distant(log)) return false;
+  // Without a complete history, the subscriber still gets what the reachable nodes have before it is told `live`.
+  return catch_up_.can_complete(log) ? !catch_up_.complete(log, subscriber.round)
+                                     : !catch_up_.has_ended(log, subscriber.round);
 }
 
 void Subscriptions::extend_wait(const Client& client, ChannelLog& log, Subscriber& subscriber) {

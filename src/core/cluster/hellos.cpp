@@ -39,7 +39,9 @@ Hellos::Hellos(ClusterParts& parts, HelloContext& context)
       witnesses_(parts.witnesses),
       lost_nodes_(parts.lost_nodes),
       context_(context),
-      is_removed_(!state_->removed_by().empty()) {}
+      is_removed_(!state_->removed_by().empty()),
+      is_unplaced_(state_.needs_resync() == ResyncReason::new_or_lost ||
+                   state_.needs_resync() == ResyncReason::lost_epoch) {}
 
 void Hellos::prepare() {
   update_standing();
@@ -122,6 +124,7 @@ void Hellos::after_hello(NodeIx peer, const Hello& hello) {
     // The answer may have come before the call that has made the process a peer.
     const std::optional<Hello>& its_answer = membership_.handshake(peer).answer;
     if (membership_.is_at_address(peer, hello.epoch)) context_.on_witnessed(peer, its_answer->profile.witnessed);
+    if (is_unplaced_) update_role();
   }
   announce();
 }
@@ -209,7 +212,16 @@ void Hellos::set_peers() {
   turn_.emit(std::move(peers));
 }
 
+bool Hellos::is_list_confirmed() const {
+  const auto agrees = [this](NodeIx peer) { return membership_.same_list(peer); };
+  const auto is_member = [&](NodeIx peer) { return agrees(peer) && !membership_.may_lack_strokes(peer); };
+  const std::vector<NodeIx>& peers = cluster_.peers();
+  return std::any_of(peers.begin(), peers.end(), is_member) || std::all_of(peers.begin(), peers.end(), agrees);
+}
+
 void Hellos::update_role() {
+  is_unplaced_ = is_unplaced_ && !is_list_confirmed();
+  if (is_unplaced_) unplaced_ms_ = turn_.ms();
   const std::vector<NodeId> removed_by = state_->removed_by();
   is_removed_ = !removed_by.empty();
   RoleFacts facts;
@@ -219,6 +231,7 @@ void Hellos::update_role() {
   const ListPosition position = context_.list_position();
   facts.leaves = position.leaves;
   facts.joins = position.joins;
+  facts.is_unplaced = is_unplaced_;
   facts.is_misplaced = membership_.is_misplaced();
   if (membership_.rivals().superseded()) facts.superseded = membership_.rivals().why_superseded();
   facts.foreign = membership_.foreign_peers();

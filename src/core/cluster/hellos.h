@@ -69,6 +69,16 @@ class Hellos {
   const Role& role() const {
     return role_;
   }
+  /// The store is new or was replaced, so only the cluster file says that this node is a member. A node that it has not met may be a running cluster,
+  /// which would not know of the strokes that this one acknowledges. That ends when a peer with an intact store has the same node list in
+  /// force, or when all peers have.
+  bool is_unplaced() const {
+    return is_unplaced_;
+  }
+  /// When that was so last; 0: never.
+  MonotonicMs unplaced_ms() const {
+    return unplaced_ms_;
+  }
 
  private:
   /// A starting node dials its own address, where another process may answer.
@@ -79,6 +89,7 @@ class Hellos {
   Epoch answer_stranger(const PeerDialled& call);
   Profile profile() const;
   void update_standing();
+  bool is_list_confirmed() const;
 
   const CoreSettings& settings_;
   Turn& turn_;
@@ -92,8 +103,10 @@ class Hellos {
   HelloContext& context_;
   Role role_;
   bool is_removed_ = false;  ///< some peer's removal notice is in force
+  bool is_unplaced_;
   Profile announced_;
   MonotonicMs started_ms_ = 0;
+  MonotonicMs unplaced_ms_ = 0;
 };
 
 }  // namespace inkmesh::core

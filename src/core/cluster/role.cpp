@@ -30,7 +30,7 @@ std::optional<Problem> why_shut_out(const RoleFacts& facts) {
 Role role_of(const RoleFacts& facts) {
   Role role{why_shut_out(facts)};
   role.is_shut_out = role.excluded.has_value();
-  role.acknowledges = !role.is_shut_out && !facts.joins;
+  role.acknowledges = !role.is_shut_out && !facts.joins && !facts.is_unplaced;
   if (!facts.superseded.empty()) {
     role.excluded = Problem{ProblemCode::superseded, "superseded: " + facts.superseded};
   } else if (facts.leaves) {

@@ -26,6 +26,7 @@ struct RoleFacts {
   std::size_t refusing_key = 0;    ///< peers that have proved their key and refused ours
   std::size_t with_other_key = 0;  ///< addresses of peers at which a process has a key that is not in the file
   std::string superseded = {};     ///< see Membership::why_superseded(); empty: the peers use no other process
+  bool is_unplaced = false;        ///< see Hellos::is_unplaced()
 };
 
 struct Role {

@@ -130,6 +130,8 @@ constexpr MonotonicMs kPullMaxMs = 3000;
 static_assert(kPullMuteMs < kPullSilentMs && kPullSilentMs < kAnswerMs && kAnswerMs < kPullMaxMs);
 /// An incomplete channel is asked for again after this time.
 constexpr MonotonicMs kRoundAgainMs = kReplyMs;
+/// The same while no round can be complete, and no peer comes or goes.
+constexpr MonotonicMs kFutileRoundMs = 2000;
 /// An open channel is compared with its holders at this interval, whatever was sent.
 constexpr MonotonicMs kCompareOpenMs = 20'000;
 /// Catch-up keeps its knowledge of a channel that nobody has open for this long.

@@ -19,6 +19,7 @@ constexpr std::size_t kErasuresMax = 256;
 }  // namespace
 
 void Deletions::start(const StoreAtStart& stored, bool is_doubted) {
+  is_doubted_ = is_doubted;
   stored_ = stored.deletions;
   if (is_doubted) doubted_ = logs_.at(kDeletionsChannel).committed();
   known_ = cluster_.size() == 1 && doubted_.empty();
@@ -138,9 +139,15 @@ void Deletions::ask_for_earlier_ones(MonotonicMs up_ms) {
   const bool alone = membership_.missing() + 1 == cluster_.size();
   if (round_ == 0 && !alone) round_ = catch_up_.request_round(log);
   // No round is complete while all nodes resync.
+  const auto is_heard = [this](NodeIx peer) { return contains(heard_, peer); };
+  // Nor is one after a restart while a peer is down, and readers must not wait for that peer.
+  const auto is_heard_or_down = [&](NodeIx peer) { return is_heard(peer) || !membership_.up(peer); };
+  const auto may_lack = [&](NodeIx peer) { return !is_heard(peer) || membership_.needs_resync(peer); };
+  const std::vector<NodeIx>& peers = cluster_.peers();
+  const bool is_enough = up_ms >= kMeetPeersMs && std::all_of(peers.begin(), peers.end(), is_heard_or_down) &&
+                         !membership_.lists_differ() && !membership_.could_acknowledge(may_lack, is_doubted_);
   const bool has_all =
-      log.committed().covers(heard_heads_) && std::all_of(cluster_.peers().begin(), cluster_.peers().end(),
-                                                          [this](NodeIx peer) { return contains(heard_, peer); });
+      log.committed().covers(heard_heads_) && (is_enough || std::all_of(peers.begin(), peers.end(), is_heard));
   const bool asked = alone ? cluster_.size() == 1 || up_ms >= kMeetPeersMs
                            : has_all || catch_up_.complete(log, round_) || up_ms >= kStartHandoverMs;
   // No node may have a copy of a damaged record.

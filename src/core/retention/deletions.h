@@ -106,8 +106,9 @@ class Deletions : Basics {
   std::map<ChannelRef, Erasure> erasures_;
   ChannelPass at_rest_;  ///< over the hashes of new deletions
   std::uint64_t stored_ = 0;
-  Cursor doubted_;  ///< the strokes of kDeletionsChannel that are to be read from the store,
-  Cursor seen_;     ///< and those that were
+  Cursor doubted_;           ///< the strokes of kDeletionsChannel that are to be read from the store,
+  Cursor seen_;              ///< and those that were
+  bool is_doubted_ = false;  ///< see start()
   bool is_reading_ = false;
   MonotonicMs read_again_ms_ = 0;
   CatchUp::Round round_ = 0;   ///< its end answers what was deleted while this node was away; 0: no peer was up yet

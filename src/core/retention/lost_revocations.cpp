@@ -18,21 +18,16 @@ void LostRevocations::tick() {
 
 bool LostRevocations::has_enough_answers() const {
   const Cursor stored = logs_.at(kDeletionsChannel).committed();
-  Quorum heard(cluster_.layout());
   Quorum doubtful(cluster_.layout());
-  heard.add(cluster_.self());
   doubtful.add(cluster_.self());
   bool has_all = true;
   for (const NodeIx node : cluster_.peers()) {
     const Peer& peer = peers_[node];
     const bool is_heard = peer.has_answered && stored.covers(peer.heads);
-    if (is_heard) heard.add(node);
     if (!is_heard || peer.needs_resync) doubtful.add(node);
     has_all = has_all && is_heard;
   }
-  // All stores of a new cluster are empty, and it must work before its last node has started.
-  const bool is_new_cluster = state_->cluster.value == 0 && state_->resync_reason == ResyncReason::new_or_lost;
-  return has_all || (is_new_cluster ? heard.is_reached() : !doubtful.is_reached());
+  return has_all || !doubtful.is_reached();
 }
 
 }  // namespace inkmesh::core

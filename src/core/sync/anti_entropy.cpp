@@ -55,6 +55,15 @@ void AntiEntropy::forget(NodeIx node) {
   peer.due.clear();
 }
 
+void AntiEntropy::on_new_process(NodeIx node, bool was_met) {
+  // It asks again in any case, so that a starting node becomes ready no sooner than its peers have done the same for it.
+  ++last_start_;
+  peers_[node].start = was_met ? kOwnStart : last_start_;
+  for (const NodeIx other : cluster_.peers()) {
+    if (other != node) ask_after_start(other);
+  }
+}
+
 void AntiEntropy::begin(NodeIx node) {
   Peer& peer = peers_[node];
   // Strokes that an earlier process of the peer had to confirm may be found by the next comparison: the peer confirms
@@ -223,8 +232,21 @@ void AntiEntropy::check_query(NodeIx node, QueryNumber confirmed_by_all) {
 
 void AntiEntropy::new_query(NodeIx peer) {
   peers_[peer].handed_over = false;
+  open_query(peer);
+}
+
+void AntiEntropy::open_query(NodeIx peer) {
   peers_[peer].own_token = tokens_.next() | 1U;
+  peers_[peer].asked_after = last_start_;
   send_query(peer);
+}
+
+/// An open query is not replaced, or a node that keeps restarting would prevent every long handoff. The queries of a resync are costly, so
+/// they are not repeated.
+void AntiEntropy::ask_after_start(NodeIx node) {
+  const Peer& peer = peers_[node];
+  if (peer.own_token == 0 && peer.asked_after < last_start_ && membership_.reachable(node) && !needs_resync())
+    open_query(node);
 }
 
 void AntiEntropy::send_query(NodeIx peer) {
@@ -234,17 +256,32 @@ void AntiEntropy::send_query(NodeIx peer) {
 
 void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
   Peer& peer = peers_[node];
-  if (done.token != peer.own_token || peer.handed_over) return;
-  peer.handed_over = true;
+  if (peer.own_token == 0 || done.token != peer.own_token) return;
+  peer.own_token = 0;
+  if (membership_.same_list(node)) peer.handed_over_after = peer.asked_after;
+  ask_after_start(node);
+  if (std::exchange(peer.handed_over, true)) return;
   turn_.log(Severity::debug, "peer " + cluster_.id(node) + " has handed off everything that it holds for this node");
 }
 
 bool AntiEntropy::enough_vouch() const {
-  return !membership_.could_acknowledge(
-      [this](NodeIx node) { return !membership_.reachable(node) || membership_.needs_resync(node); });
+  return !membership_.could_acknowledge([this](NodeIx node) { return cannot_vouch(node); });
 }
 
 bool AntiEntropy::compared() const {
+  return has_all_handovers() && !may_be_only_at([this](NodeIx node) { return cannot_vouch(node); });
+}
+
+std::vector<NodeIx> AntiEntropy::missing_witnesses() const {
+  std::vector<NodeIx> missing;
+  if (!has_all_handovers() || compared()) return missing;
+  for (const NodeIx node : cluster_.peers()) {
+    if (cannot_vouch(node) && peers_[node].handed_over_after < last_start_) missing.push_back(node);
+  }
+  return missing;
+}
+
+bool AntiEntropy::has_all_handovers() const {
   // While peers accept another process as this node, they do not answer this one, and may know more.
   if (needs_resync() || membership_.rivals().superseded() || !enough_vouch() || membership_.lists_differ())
     return false;
@@ -259,7 +296,9 @@ bool AntiEntropy::handover_pending() const {
   if (needs_resync() && !enough_vouch()) return false;
   for (const NodeIx node : cluster_.peers()) {
     const bool is_silent = turn_.ms() >= membership_.liveness(node).heard_ms + kSilentMs;
-    if (membership_.up(node) && !is_silent && !peers_[node].handed_over) return true;
+    const Peer& peer = peers_[node];
+    const bool is_done = peer.handed_over && peer.own_token == 0 && peer.asked_after == last_start_;
+    if (membership_.up(node) && !is_silent && !is_done) return true;
   }
   return false;
 }
@@ -298,7 +337,7 @@ void AntiEntropy::tick() {
     const bool due = !peer.running && (is_time || peer.began_after < last_query_of_all_);
     if (lost || due) start_comparison(node);
     peer.handed_over_once = peer.handed_over_once || handed_over(node);
-    if (!peer.handed_over && turn_.ms() >= peer.asked_ms + kHandoverQueryMs) send_query(node);
+    if (peer.own_token != 0 && turn_.ms() >= peer.asked_ms + kHandoverQueryMs) send_query(node);
   }
   for (const NodeIx node : cluster_.peers())
     check_confirmed(node);
@@ -307,6 +346,8 @@ void AntiEntropy::tick() {
     if (membership_.up(node)) check_query(node, by_all);
   }
   if (needs_resync()) check_resync();
+  for (const NodeIx node : cluster_.peers())
+    ask_after_start(node);
 }
 
 }  // namespace inkmesh::core

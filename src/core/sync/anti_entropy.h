@@ -13,6 +13,12 @@
 // A store that is new, restored or damaged needs a resync: it may lack strokes that this node has acknowledged, and a
 // stroke may be left in a single copy elsewhere. Until every node of the cluster has confirmed that all homes have
 // everything that it holds, this node does not count as complete.
+//
+// Any restart may hide a rollback of the disk, and only the nodes that shared the lost strokes may know of it. So a node does not count in
+// place of a silent peer until that peer has handed off once since the node's start. Hence each start makes all nodes ask each other again.
+//
+// An example, with `ack: 2`. ws3 fails, and then ws1 restarts. The two may have acknowledged a stroke while they were cut off from ws2, and
+// ws1 may have lost it since. So neither ws1 nor ws2 is up to date until ws3 returns or is removed.
 #pragma once
 
 #include <algorithm>
@@ -56,9 +62,28 @@ class AntiEntropy : Basics {
   /// This node knows every acknowledged stroke of the channels of which it is a home. The peers that cannot be reached
   /// or need a resync themselves are no quorum, so none was acknowledged by them alone.
   bool compared() const;
+  /// The silent peers without which compared() is false only because a node has restarted since they last handed off.
+  std::vector<NodeIx> missing_witnesses() const;
+  /// True if an acknowledged stroke may be only at the peers with `is_silent(peer)`, counting the copies that a rollback may have taken.
+  /// `up_to_date`: peers that have just reported that they are.
+  template <typename IsSilent>
+  bool may_be_only_at(IsSilent&& is_silent, const std::vector<NodeIx>& up_to_date = {}) const {
+    StartNumber witnessed = last_start_;
+    for (const NodeIx peer : cluster_.peers()) {
+      if (is_silent(peer)) witnessed = std::min(witnessed, peers_[peer].handed_over_after);
+    }
+    const auto may_lack = [&](NodeIx peer) {
+      return is_silent(peer) || (peers_[peer].start > witnessed && !contains(up_to_date, peer));
+    };
+    return membership_.could_acknowledge(may_lack, kOwnStart > witnessed);
+  }
   /// This node has everything that the peer holds for it.
   bool handed_over(NodeIx peer) const {
     return peers_[peer].handed_over && membership_.same_list(peer);
+  }
+  /// The same, and it has handed off since the last start of any node. So it may stop without leaving histories incomplete.
+  bool is_settled(NodeIx peer) const {
+    return handed_over(peer) && peers_[peer].handed_over_after == last_start_;
   }
   /// Some peer that answers has yet to hand over what it holds for this node.
   bool handover_pending() const;
@@ -72,6 +97,8 @@ class AntiEntropy : Basics {
     return peers_[peer].confirmed_for >= query;
   }
 
+  /// Another process is the peer. `was_met`: by an earlier process of this node. Call it before begin().
+  void on_new_process(NodeIx peer, bool was_met);
   /// The peer is new or returned, or its link was broken: compares with it, and asks it to say when this node has
   /// everything.
   void begin(NodeIx peer);
@@ -92,6 +119,10 @@ class AntiEntropy : Basics {
   }
 
  private:
+  /// Counts the processes of all nodes, in the order in which this one has learned of them.
+  using StartNumber = std::uint64_t;
+  static constexpr StartNumber kOwnStart = 1;
+
   /// Ranges with the peer's hashes, and the query for this node's.
   struct Question {
     std::vector<DigestNode> theirs;
@@ -123,15 +154,23 @@ class AntiEntropy : Basics {
     bool of_all = false;  ///< it asks whether all homes have everything, not only itself
     std::uint64_t answered_token = 0;
     // This node's query.
-    std::uint64_t own_token = 0;
+    std::uint64_t own_token = 0;  ///< 0: none is open
     MonotonicMs asked_ms = 0;
+    StartNumber asked_after = 0;        ///< the last start that was known when the latest query was made
+    StartNumber handed_over_after = 0;  ///< the same for the latest one that it has answered with this node's list
     bool handed_over = false;
     bool handed_over_once = false;  ///< since this process needs a resync
+    StartNumber start = 0;          ///< of its latest process, or a later one
     std::uint64_t bytes = 0;
   };
 
   /// The peers that cannot be reached, or whose stores may lack strokes that they acknowledged, are no quorum.
   bool enough_vouch() const;
+  bool cannot_vouch(NodeIx peer) const {
+    return !membership_.reachable(peer) || membership_.needs_resync(peer);
+  }
+  /// compared(), provided that no disk was rolled back.
+  bool has_all_handovers() const;
   void ask_store(NodeIx peer, Question& question);
   std::optional<std::vector<RangeSum>> take_sums(NodeIx peer, Question& question);
 
@@ -144,6 +183,8 @@ class AntiEntropy : Basics {
   void check_query(NodeIx peer, QueryNumber confirmed_by_all);
   QueryNumber confirmed_by_all() const;
   void new_query(NodeIx peer);
+  void open_query(NodeIx peer);
+  void ask_after_start(NodeIx peer);
   void send_query(NodeIx peer);
   void check_resync();
 
@@ -155,6 +196,7 @@ class AntiEntropy : Basics {
   ByPeer<Peer> peers_;
   QueryNumber last_query_ = 0;
   QueryNumber last_query_of_all_ = 0;
+  StartNumber last_start_ = kOwnStart;
 };
 
 }  // namespace inkmesh::core

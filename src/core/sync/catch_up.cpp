@@ -47,6 +47,11 @@ bool CatchUp::asked(const ChannelLog& log, Round round) const {
   return state == nullptr || (state->round >= round && !state->running && log.committed().covers(state->found));
 }
 
+bool CatchUp::has_ended(const ChannelLog& log, Round round) const {
+  const State* state = find(log);
+  return state == nullptr || state->round > round || (state->round == round && !state->running);
+}
+
 bool CatchUp::is_in_round(const ChannelLog& log) const {
   const State* state = find(log);
   return state != nullptr && state->running;
@@ -65,7 +70,7 @@ bool CatchUp::up_to_date(const ChannelLog& log) const {
 
 bool CatchUp::can_complete(const ChannelLog& log) const {
   if (cluster_.replicas() == 0) return membership_.missing() == 0;
-  if (membership_.could_acknowledge([this](NodeIx peer) { return !membership_.up(peer); })) return false;
+  if (anti_entropy_.may_be_only_at([this](NodeIx peer) { return !membership_.up(peer); })) return false;
   return std::any_of(log.homes.begin(), log.homes.end(),
                      [this](NodeIx home) { return home == cluster_.self() || membership_.up(home); });
 }
@@ -142,6 +147,7 @@ void CatchUp::start_round(ChannelLog& log, State& state) {
   state.sessions = membership_.sessions();
   state.pulls_max = 1;
   state.answered.clear();
+  state.vouching.clear();
   state.found = Cursor{};
   state.home_answered = false;
   state.began_ms = turn_.ms();
@@ -160,10 +166,11 @@ void CatchUp::end_round(ChannelLog& log, State& state) {
   const auto is_silent = [&state](NodeIx peer) {
     return !std::binary_search(state.answered.begin(), state.answered.end(), peer);
   };
-  const bool enough = !cluster_.small() || !membership_.could_acknowledge(is_silent);
+  const bool enough = !cluster_.small() || !anti_entropy_.may_be_only_at(is_silent, state.vouching);
   const bool complete = cluster_.replicas() == 0
                             ? std::none_of(cluster_.peers().begin(), cluster_.peers().end(), is_silent)
                             : enough && home_vouches(log, state);
+  if (state.round <= state.requested) note_finished(log, state);
   if (!complete || membership_.lists_differ()) return;
   state.complete_round = state.round;
   state.complete_heads = std::exchange(state.found, {});
@@ -423,6 +430,7 @@ void CatchUp::finish_answer(const ChannelLog& log, State& state, const PullInFli
   if (!state.running || pull.round != state.round) return;
   state.pulls_max = std::min(state.pulls_max + 1, channel_pulls_max_);
   if (!done.needs_resync) insert_sorted(state.answered, pull.peer);
+  if (done.complete) insert_sorted(state.vouching, pull.peer);
   state.found.merge(done.heads);
   state.home_answered = state.home_answered || (done.complete && log.is_home(pull.peer));
 }
@@ -444,7 +452,12 @@ bool CatchUp::is_wanted(const ChannelLog& log, const State& state) const {
 
 MonotonicMs CatchUp::next_round(const ChannelLog& log, const State& state) const {
   const bool open = interest_.ours(log.hash);
-  if (state.complete_round < state.requested || (open && !is_up_to_date(state))) return state.again_ms;
+  if (state.complete_round < state.requested || (open && !is_up_to_date(state))) {
+    // A server may stay dead for days, and its return begins a session.
+    const bool is_futile =
+        state.round > state.requested && state.sessions == membership_.sessions() && !can_complete(log);
+    return is_futile ? state.began_ms + kFutileRoundMs : state.again_ms;
+  }
   return open ? state.began_ms + kCompareOpenMs : kNever;
 }
 

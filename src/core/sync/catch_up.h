@@ -59,6 +59,8 @@ class CatchUp : Basics {
   /// True once the round has ended, or a later one, and all that the peers have answered is on this node's disk. More cannot
   /// be had while can_complete() is false.
   bool asked(const ChannelLog& log, Round round) const;
+  /// True once the round has ended, complete or not.
+  bool has_ended(const ChannelLog& log, Round round) const;
   /// The heads that the last complete round found. Only while complete() is true.
   const Cursor& complete_heads(const ChannelLog& log) const;
   /// True while the channel was complete once and every new stroke has been sent to this node since.
@@ -72,7 +74,7 @@ class CatchUp : Basics {
   bool is_fetching(const ChannelLog& log) const;
   /// The peers that may have strokes of the channel and can be reached: its homes first.
   std::vector<NodeIx> holders(const ChannelLog& log) const;
-  /// The channels that may have become complete since the last call, or wait for distant nodes alone. Each is named once.
+  /// The channels that may have become complete since the last call, have ended a requested round, or wait for distant nodes alone. Each is named once.
   std::vector<ChannelRef> take_finished();
 
   /// The last client of this node has closed the channel: peers stop sending its strokes.
@@ -131,6 +133,7 @@ class CatchUp : Basics {
     std::size_t pulls_max = 1;
     std::vector<NodeIx> answered;  ///< holders that have no more, and lost nothing; ascending
     Cursor found;                  ///< their heads
+    std::vector<NodeIx> vouching;  ///< those of them that are up to date
     bool home_answered = false;
     Cursor reached;  ///< how far the exclusive pulls have come
     MonotonicMs fetching_until_ms = 0;

@@ -66,6 +66,23 @@ void add_resync(const CoreStatus& core, Problems& out) {
   out.push_back({ProblemCode::resyncing, std::move(text)});
 }
 
+/// All nodes have the same text, so that `inkmesh status` shows it once.
+void add_missing_witnesses(const CoreStatus& core, Problems& out) {
+  std::vector<NodeId> down;
+  for (const PeerStatus& peer : core.peers) {
+    const auto& missing = core.missing_witnesses;
+    if (!is_reachable(peer) && std::find(missing.begin(), missing.end(), peer.id) != missing.end())
+      down.push_back(peer.id);
+  }
+  if (down.empty()) return;
+  const std::string away = joined(down);
+  out.push_back({ProblemCode::restart_unconfirmed,
+                 "Histories are reported as incomplete, because a node has restarted while " + away +
+                     " was away, and no other node can confirm that its disk was not rolled back. People can still "
+                     "open, edit and save everything. Start " +
+                     away + ", or remove it from the cluster file if it is permanently lost."});
+}
+
 void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, Problems& out) {
   if (core.lacks_quorum.empty()) return;
   const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
@@ -229,7 +246,8 @@ std::string first_start_text(const ClusterConfig& config, const Snapshot& now) {
   const std::string advice = advice_for_running_peer(config, now, "ID");
   const auto first = std::find_if_not(now.core.peers.begin(), now.core.peers.end(), is_reachable);
   return "Nodes with an empty store are waiting for " + missing +
-         ", which is normal at the first start of a cluster. Every listed node must run." +
+         ", which is normal at the first start of a cluster. Every listed node must run before they acknowledge "
+         "strokes." +
          cause_of_silence(now, *first) + (advice.empty() ? "" : " If one runs and stays missing, " + advice);
 }
 
@@ -367,6 +385,7 @@ std::vector<Problem> problems(const ClusterConfig& config, const Snapshot& now) 
     out.push_back({ProblemCode::first_start, first_start_text(config, now)});
   } else if (!is_shut_out) {
     add_resync(core, out);
+    add_missing_witnesses(core, out);
     add_acknowledgements(config, core, out);
   }
   add_store(now, out);

@@ -112,7 +112,8 @@ bool Document::may_call_synced(const Cursor& due) const {
   if (!content_.empty()) return true;
   // The first edit has begun to arrive. Another node may have called it saved.
   if (content_.has_unfinished() && context_.now_ms < stroke_ms_ + kNextStrokeMs) return false;
-  return is_complete_ || !context_.may_be_behind() || context_.now_ms >= opened_ms_ + kEmptyWaitMs;
+  if (is_complete_ || context_.lacks_only_witnesses) return true;
+  return !context_.may_be_behind() || context_.now_ms >= opened_ms_ + kEmptyWaitMs;
 }
 
 bool Document::use_updates() {

@@ -52,8 +52,9 @@ struct DocumentContext {
   const DocumentSizes sizes;
   DocumentSettings settings;
   MonotonicMs now_ms = 0;
-  MonotonicMs away_ms = 0;  ///< when another node was away last; 0: never
-  Throttle long_updates;    ///< on their way to the core
+  MonotonicMs away_ms = 0;            ///< when another node was away last; 0: never
+  bool lacks_only_witnesses = false;  ///< see Core
+  Throttle long_updates;              ///< on their way to the core
   DocumentOutput output;
   Deadlines due;                 ///< of open documents
   RequestId last_id = 0;         ///< of a request to the core, or in a name

@@ -247,7 +247,8 @@ bool Documents::has_uploads() const {
   return !parts_->uploads.is_idle();
 }
 
-void Documents::advance(MonotonicMs now_ms, bool node_is_away) {
+void Documents::advance(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses) {
+  parts_->context.lacks_only_witnesses = lacks_only_witnesses;
   parts_->context.now_ms = now_ms;
   if (node_is_away) parts_->context.away_ms = now_ms;
   parts_->advance();

@@ -62,7 +62,8 @@ class Documents {
   bool has_uploads() const;
 
   /// Does what is due. `node_is_away`: another node, which may have strokes, does not answer.
-  void advance(MonotonicMs now_ms, bool node_is_away);
+  /// `lacks_only_witnesses`: see Core.
+  void advance(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses = false);
   /// See Core::has_backlog().
   void set_backlog(bool has_backlog);
   /// When advance() has something to do next.

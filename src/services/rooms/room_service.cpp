@@ -109,7 +109,8 @@ void RoomService::step_events() {
 void RoomService::end_turn() {
   const NodeParts& parts = host_.parts();
   documents_.set_backlog(parts.core.has_backlog());
-  documents_.advance(host_.now_ms(), parts.core.node_is_away());
+  const bool is_away = parts.core.node_is_away();
+  documents_.advance(host_.now_ms(), is_away, is_away && parts.core.lacks_only_witnesses());
   parts.server.set_may_be_behind(documents_.may_be_behind());
   DocumentOutput output = documents_.take_output();
   transfers_.take(output.answers, host_.now_ms());

@@ -19,11 +19,13 @@ struct Row {
 };
 
 TEST(Role, FollowsTheTable) {
-  // The facts: removed_by, is_new, nodes, leaves, joins, is_misplaced, reachable, foreign, refusing_key, with_other_key, superseded.
+  // The facts: removed_by, is_new, nodes, leaves, joins, is_misplaced, reachable, foreign, refusing_key, with_other_key, superseded,
+  // is_unplaced.
   const std::vector<Row> rows = {
       {"a member", {"", false, 3, false, false, false, 2}, "", true, true},
       {"a member that is cut off", {"", false, 3}, "", true, true},
       {"a new node that joins", {"", true, 4, false, true, false, 3}, "joining", true, false},
+      {"a new node that has met no member", {"", true, 3, false, false, false, 1, 0, 0, 0, "", true}, "", true, false},
       {"a node that hands off", {"", false, 4, true, false, false, 3}, "leaving", true, true},
       {"a node that has left", {"ws1", false, 1, true}, "leaving", false, false},
       {"a retired node boots", {"ws1", false, 4}, "removed", false, false},

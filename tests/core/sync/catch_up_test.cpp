@@ -72,7 +72,8 @@ struct CatchUpTest : testing::Test {
       const auto* sent = std::get_if<SendFrame>(&effect);
       if (sent == nullptr) continue;
       for (const LinkMessage& message : sent->frame.messages) {
-        if (const auto* pull = std::get_if<Pull>(&message)) asked.push_back({sent->peer, *pull});
+        const auto* const pull = std::get_if<Pull>(&message);
+        if (pull != nullptr && pull->channel != kDeletionsChannel) asked.push_back({sent->peer, *pull});
       }
     }
   }

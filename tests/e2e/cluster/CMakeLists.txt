@@ -1,6 +1,7 @@
 e2e_test(partitions)
 e2e_test(list_reload)
 e2e_test(members)
+e2e_test(power_cut BROWSER)
 e2e_test(machines_and_zones)
 e2e_test(duplicate_node_id)
 e2e_test(upgrade)

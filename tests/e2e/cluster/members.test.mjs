@@ -59,15 +59,15 @@ describe('a test cluster beside the live one', () => {
     await live.nodes[1].kill();
     await test.writeList([test.nodes[0], test.nodes[1], live.nodes[2]]);
     for (const node of test.nodes.slice(0, 2)) node.start();
-    await test.nodes[0].ready();
-    await draw(test.nodes[0]);
-    for (const channel of CHANNELS.slice(0, 6)) await deleteChannel(test.nodes[0], channel);
     await reports(live.nodes[2], /ws3 refuses a process that connects as ws1/);
     await reports(test.nodes[0], /exchanges nothing with the process at the mesh address of ws3/);
+    assert.equal((await httpGet(`${test.nodes[0].http}/readyz`)).status, 503);
     await test.writeConfig();
     await reloadAll(test.nodes.slice(0, 2));
     for (const node of [live.nodes[0], live.nodes[1], test.nodes[2]]) node.start();
     await Promise.all([healthy(live.nodes[2]), healthy(test.nodes[0])]);
+    await draw(test.nodes[0]);
+    for (const channel of CHANNELS.slice(0, 6)) await deleteChannel(test.nodes[0], channel);
     await assertStrokes(live.nodes[2], 1);
   });
 
@@ -148,6 +148,29 @@ it('a node that starts before it is listed is refused, and gets all strokes when
     const stored = await Promise.all(cluster.nodes.map(async (node) => (await node.status()).store.strokes));
     return stored.every((count) => count > CHANNELS.length && count === stored[0]);
   });
+});
+
+it('new nodes that cannot reach the only member acknowledge nothing until they have joined', async (t) => {
+  const cluster = await Cluster.create();
+  t.after(() => cluster.stop());
+  const [first, second, old] = cluster.nodes;
+  await cluster.writeList([old]);
+  old.start();
+  await old.ready();
+  await draw(old);
+  await old.stop();
+  await cluster.writeConfig();
+  for (const node of [first, second]) node.start();
+  await until('the new nodes have met', async () => (await first.status()).peers[0].state === 'up');
+  const drawn = draw(first, ['early']);
+  await until('both have stored the stroke', async () => (await second.page('early')).strokes.length === 1);
+  await until('the node says what it waits for', async () => /store is empty.*ws3/.test((await httpGet(`${first.http}/readyz`)).text));
+  assert.equal((await first.status()).strokes.acks_waiting, 1);
+  old.start();
+  await drawn;
+  await healthy(old);
+  await assertStrokes(first, 1);
+  assert.equal((await completeHistory(old, 'early')).strokes.length, 1);
 });
 
 it('no history is complete while an unlisted node connects', async (t) => {
@@ -358,7 +381,6 @@ it('a machine with other addresses and an empty disk gets the strokes of the one
   cluster.configFile = path.join(cluster.folder, 'next.yaml');
   await cluster.writeConfig();
   replacement.start();
-  await replacement.ready();
   for (const node of [first, third]) {
     await node.stop();
     // The third node does not know the new address yet: acknowledgements wait until the first one is back.

@@ -97,6 +97,23 @@ for (const restartsWitness of [false, true]) {
   });
 }
 
+it('leaves histories incomplete while its only witness is down', async () => {
+  await ws3.stop();
+  const setBack = await snapshot(ws2);
+  await drawEverywhere();
+  await Promise.all([ws1.kill(), ws2.kill()]);
+  await setBack();
+  for (const node of [ws2, ws3]) node.start();
+  await Promise.all([ws2.ready(), ws3.ready()]);
+  for (const node of [ws2, ws3]) {
+    await until(`${node.id} names the witness`, async () => /restarted while ws1 was away/.test((await status(node)).problems.join()));
+    for (const channel of CHANNELS) assert.equal((await node.page(channel)).complete, false);
+  }
+  ws1.start();
+  await healthy();
+  for (const channel of CHANNELS) assert.equal((await completeHistory(ws2, channel)).strokes.length, rounds);
+});
+
 // This case changes the node list, so it comes last.
 it('loses nothing if its only witness is removed while down, and is retired as the manual says', async () => {
   await ws3.stop();
