@@ -18,7 +18,9 @@ bool is_from_other_page(const RequestSource& source) {
 }
 
 bool is_from_this_machine(const RequestSource& source) {
-  return source.peer && (is_loopback_ip(*source.peer) || source.peer == source.own);
+  // A connection that was reset has no peer, but its requests still count. No other machine reaches a loopback address.
+  if (!source.peer) return source.own && is_loopback_ip(*source.own);
+  return is_loopback_ip(*source.peer) || source.peer == source.own;
 }
 
 /// Without headers of its own, nginx speaks HTTP/1.0, or has `Connection: upgrade` in each request if it passes WebSockets on.

@@ -30,6 +30,8 @@ TEST(LocalGate, OtherMachinesAreRefusedAtBothAddresses) {
     source.peer = parse_ip("10.0.0.9");
     EXPECT_THAT(verdict(source), HasSubstr("only its own machine"));
     source.peer.reset();
+    EXPECT_EQ(verdict(source), "served") << "the client has reset its connection";
+    source.own = parse_ip("10.0.0.7");
     EXPECT_THAT(verdict(source), HasSubstr("only its own machine"));
   }
 }
