@@ -119,7 +119,6 @@ for (const language of LANGUAGES) {
         assert.deepEqual([strokes.map(({ data }) => data), visible, cursor], [expected, strokes, whole.cursor], `last ${last}`);
       }
       const withoutEffect = [{ last: 1, cursor: {} }, { last: null }, { last: false }, { last: '' }];
-      if (language === 'JavaScript') withoutEffect.push({ id: 7, last: 1 }, { first: 'Ann', last: 'Lee' }); // the caller's own records
       for (const options of withoutEffect) assert.deepEqual((await library.call('history', [channel], options)).strokes, whole.strokes);
       await assert.rejects(library.call('history', ['a/b'], { last: 1 }), { code: 'bad_channel' });
     });

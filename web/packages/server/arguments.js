@@ -116,7 +116,8 @@ export function optionsOf(kinds, given, unused = []) {
 
 /** A call that ignored a further argument would do something other than what it asks. @param {string} call @param {unknown[]} surplus */
 export function refuseSurplus(call, surplus) {
-  if (surplus.every((value) => value === undefined)) return;
+  const isEmpty = (/** @type {any} */ value) => classOf(value) === 'Object' && Object.keys(value).length === 0;
+  if (surplus.every((value) => value === undefined || isEmpty(value))) return;
   const names = classOf(surplus[0]) === 'Object' ? Object.keys(surplus[0]) : [];
   throw new TypeError(`${call} takes only one argument${names.length > 0 ? `, and no ${names.join(', ')}` : ''}`);
 }
