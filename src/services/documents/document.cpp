@@ -179,10 +179,9 @@ void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
   std::optional<DocumentContent::Arrived> arrived = content_.take(*stroke, context_.now_ms);
   if (!arrived) return;
   if (was_loaded_ && !content_.summary().has(arrived->outline)) {
-    const std::size_t bytes = arrived->bytes->size();
     std::vector<const Addressee*> to;
     for (Participant* const person : people_) {
-      if (person->takes_update(bytes, person->addressee().id == author)) to.push_back(&person->addressee());
+      if (person->takes_update(*arrived, person->addressee().id == author)) to.push_back(&person->addressee());
     }
     clients_.send(to, told::Content{arrived->bytes});
     if (content_.empty()) {

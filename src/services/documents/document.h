@@ -24,8 +24,8 @@ namespace inkmesh::node {
 class Participant {
  public:
   virtual const Addressee& addressee() const = 0;
-  /// An update of that size is about to be added to the content. True: the person gets it now.
-  virtual bool takes_update(std::size_t bytes, bool is_own) = 0;
+  /// The update is about to be added to the content. True: the person gets it now.
+  virtual bool takes_update(const DocumentContent::Arrived& update, bool is_own) = 0;
   /// Something has happened that the person may be waiting for.
   virtual void wake() = 0;
   /// The person must leave.
@@ -110,6 +110,7 @@ class Document {
   struct Copy {
     std::vector<SharedBytes> pieces;
     DocumentContent::Position position;
+    std::uint64_t deletions = 0;  ///< DocumentContent::deletions() then
   };
   const std::optional<Copy>& copy() const {
     return copy_;

@@ -26,6 +26,12 @@ constexpr MonotonicMs kNextPartMs = 3'000;
 /// With the longest node ids, their names take half of kRemovesBytesMax.
 constexpr std::size_t kMergedOriginsMax = 500;
 
+bool inserts_deleted(const yjs::Outline& update, const yjs::Summary& document) {
+  return std::any_of(update.inserted.begin(), update.inserted.end(), [&](const yjs::ClockRange& range) {
+    return yjs::overlaps(update.deletions, range) || document.deleted().count(range) != 0;
+  });
+}
+
 }  // namespace
 
 // ---- strokes --------------------------------------------------------------------------------------------------------
@@ -65,6 +71,7 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
       const bool replaces_little = bytes_before - stored_bytes_ < arrived.bytes->size() / 2;
       arrived.is_copy =
           arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.outline);
+      arrived.has_deleted = inserts_deleted(arrived.outline, summary_);
       arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
       return arrived;
     }

@@ -38,7 +38,8 @@ class DocumentContent {
     std::vector<std::uint64_t> strokes;  ///< see number_of()
     bool recent = false;                 ///< no merge, and no more than one stroke
     bool is_merge = false;
-    bool is_copy = false;  ///< a merge of what another one has merged before
+    bool is_copy = false;      ///< a merge of what another one has merged before
+    bool has_deleted = false;  ///< some of what it inserts is deleted, by itself or by another update
   };
   /// Takes the next stroke. Nothing: it completes no update, or one that was merged into another.
   std::optional<Arrived> take(const Stroke& stroke, MonotonicMs now_ms);

@@ -68,7 +68,8 @@ struct OfNewcomer : OfDocument {
 struct Admit : OfNewcomer {
   std::string room;  ///< as the app names it
   bool may_write = true;
-  std::string user;  ///< see Stroke
+  std::string user;                  ///< see Stroke
+  bool is_writers_download = false;  ///< its token may write, so it gets deleted content like those who do
 };
 /// The client may not be in the room, or not any more.
 struct Deny : OfNewcomer {

@@ -98,6 +98,8 @@ bool Download::send_copy(const Document& document) {
   const std::optional<Document::Copy>& copy = document.copy();
   if (!copy || !lacks_all()) return false;
   if (to_.client.dialect == Dialect::request) return false;
+  if (!may_see_deleted_ && (document.rule().keep_deleted || copy->deletions != document.content().deletions()))
+    return false;
   if (document.content().after(copy->position).work() > kSinceBytesMax) return false;
   send(document, *copy, true);
   return true;
@@ -108,20 +110,26 @@ void Download::combine(Document& document) {
   const std::size_t work = updates.work();
   clients_.charge(to_.client, work);
   const bool is_request = to_.client.dialect == Dialect::request;
-  const bool is_copy = !is_request && lacks_all();
-  const yjs::Selection selection{
+  const bool keeps_deleted = document.rule().keep_deleted;
+  const bool is_copy = !is_request && lacks_all() && (may_see_deleted_ || !keeps_deleted);
+  yjs::Selection selection{
       own_.empty() ? lacks_->vector : std::make_shared<const yjs::StateVector>(yjs::united(*lacks_->vector, own_)),
-      is_copy ? nullptr : known_, document.rule().keep_deleted};
+      is_copy ? nullptr : known_, keeps_deleted && may_see_deleted_};
+  // A deletion can arrive before the content that it deletes.
+  if (!may_see_deleted_ && lacks_->arrived != 0) {
+    selection.deleted = std::make_shared<const yjs::Deletions>(document.content().summary().deletions().deletions);
+    clients_.charge(to_.client, kRangeBytes * selection.deleted->size());
+  }
   const yjs::PieceSize size = is_request ? yjs::PieceSize() : piece_size(updates, context_.sizes.piece_bytes);
   job_ = std::make_shared<bool>();
   document.worker().run(to_.client.share, work,
                         [this, job = std::weak_ptr(job_), &document, updates = std::move(updates.all), selection, size,
-                         is_copy, position = document.content().position()]() -> DocumentResult {
-                          Document::Copy result{{}, position};
+                         is_copy, keeps_deleted, position = document.content().position(),
+                         deletions = document.content().deletions()]() -> DocumentResult {
+                          Document::Copy result{{}, position, deletions};
                           for (std::string& piece : yjs::combine(updates, selection, size))
                             result.pieces.push_back(share_bytes(std::move(piece)));
-                          return [this, job, &document, result = std::move(result), is_copy,
-                                  keeps_deleted = selection.keeps_deleted] {
+                          return [this, job, &document, result = std::move(result), is_copy, keeps_deleted] {
                             if (keeps_deleted != document.rule().keep_deleted) return;
                             if (is_copy) document.keep_copy(result);
                             if (!job.expired()) send(document, result, is_copy);

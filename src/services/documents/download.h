@@ -22,6 +22,14 @@ class Download {
   Download(DocumentContext& context, DocumentClients& clients, const Addressee& to)
       : context_(context), clients_(clients), to_(to) {}
 
+  /// Until this allows it, the client gets no content that is deleted by the time it is served.
+  void allow_deleted(bool is_allowed) {
+    may_see_deleted_ = is_allowed;
+  }
+  bool may_see_deleted() const {
+    return may_see_deleted_;
+  }
+
   /// Sync step 1. `will_answer`: the client's sync step 2 is still to come.
   void request(std::shared_ptr<const yjs::StateVector> vector, bool will_answer);
   /// The client's sync step 2 has these deletions.
@@ -66,6 +74,7 @@ class Download {
   yjs::StateVector own_;                            ///< the end of its last own edit since its request, if there is one
   std::optional<Cursor> due_;                       ///< see Document::due_strokes(). Nothing: it is not known yet
   bool is_requested_ = false;
+  bool may_see_deleted_ = false;
   MonotonicMs answer_ms_ = 0;  ///< until when its sync step 2 is worth waiting for
 };
 

@@ -77,6 +77,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
 void Person::take(const Admit& admit) {
   clients_.send(to_, told::Admitted{admit.may_write});
   user_ = admit.user;
+  download_.allow_deleted(admit.may_write || admit.is_writers_download);
   const bool is_same = std::exchange(may_write_, admit.may_write) == admit.may_write;
   if (state_ == State::outside) {
     document_ = &documents_.open(admit);
@@ -365,12 +366,14 @@ void Person::meet_others() {
 
 // ---- to the client --------------------------------------------------------------------------------------------------
 
-bool Person::takes_update(std::size_t bytes, bool is_own) {
+bool Person::takes_update(const DocumentContent::Arrived& update, bool is_own) {
   if (!unstored_.empty()) wake();
   // While a Hocuspocus client syncs, an edit under its name may be that of a provider that it has replaced.
   const bool has_it = is_own && (!is_hocuspocus() || (state_ == State::in_step && !may_mix_providers_));
   if (!is_listening_ || !download_.is_current() || has_it) return false;
-  if (bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
+  const std::size_t bytes = update.bytes->size();
+  const bool may_see = !update.has_deleted || download_.may_see_deleted();
+  if (may_see && bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
   download_.fall_behind(document_->content());
   wake();
   return false;

@@ -96,7 +96,7 @@ class Person final : public Participant {
   // ---- from the node ------------------------------------------------------------------------------------------------
 
   void take(const Uploads::Outcome& outcome);
-  bool takes_update(std::size_t bytes, bool is_own) override;
+  bool takes_update(const DocumentContent::Arrived& update, bool is_own) override;
   void wake() override;
   void reject(const Rejection& rejection) override;
   /// It is the person's turn, see DocumentClients::next().

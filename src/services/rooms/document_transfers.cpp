@@ -86,6 +86,7 @@ void DocumentTransfers::begin(LoadDocument&& asked, MonotonicMs now_ms) {
   now_ms_ = now_ms;
   Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
   transfer.if_none_match = std::move(asked.if_none_match);
+  transfer.is_writers_download = asked.may_write;
   begin(std::move(transfer), std::move(asked.room), {});
 }
 
@@ -104,6 +105,7 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   admit.room = std::move(room);
   admit.may_write = transfer.update != nullptr;
   admit.user = std::move(user);
+  admit.is_writers_download = transfer.is_writers_download;
   transfers_.emplace(conn, std::move(transfer));
   make_room();
   if (transfers_.count(conn) == 0) return;

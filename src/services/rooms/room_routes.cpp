@@ -49,8 +49,9 @@ std::optional<server::HttpResponse> find_room(server::HttpRequest& request, serv
 }
 
 server::HttpAction read_load_document(server::HttpRequest& request, const server::RouteAddress& address) {
-  return server::ServiceRequest::of(
-      LoadDocument{request.conn, address.drawing, request.share, address.room, request.if_none_match});
+  return server::ServiceRequest::of(LoadDocument{request.conn, address.drawing, request.share, address.room,
+                                                 request.if_none_match,
+                                                 request.access.may(Right::write, address.drawing)});
 }
 
 server::HttpAction read_store_document(server::HttpRequest& request, const server::RouteAddress& address) {

@@ -36,6 +36,7 @@ struct LoadDocument {
   std::uint64_t share = 0;
   std::string room = {};
   std::string if_none_match = {};  ///< the request's header
+  bool may_write = false;
 };
 
 /// See server::RouteRight::FindRoom.

@@ -172,6 +172,8 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
 
     await open(pupil, view);
     await viewOnly(pupil);
+    if (kind === 'board') await pupil.page.getByTestId('main-menu-trigger').click();
+    assert.equal(await pupil.page.getByRole('button', { name: 'History' }).count(), 0);
     await open(pupil, await copy('Can edit'));
     await question(pupil).waitFor();
     assert.match(await downloaded(pupil, question(pupil)), editor.rescued);

@@ -46,6 +46,54 @@ TEST_F(DocumentRules, DeletedContentIsKeptForSnapshots) {
   EXPECT_THAT(document_after_a_deletion(), HasSubstr(std::string(20, 'w')));
 }
 
+class Readers : public DocumentRules, public testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    if (GetParam()) set_rule(&DocumentRule::keep_deleted);
+  }
+  void read(Node& node, ConnId conn) {
+    ask(node, admit(conn, {}, false));
+    sync(node, conn);
+    drop(node, conn, kNothing, true);
+  }
+  static std::string all_sent(Node& node, ConnId conn) {
+    std::string all;
+    for (const std::string& message : node.messages[conn])
+      all += message;
+    return all;
+  }
+  static std::string deletion(yjs::YjsClient client) {
+    return yjs::write({{}, {{{client, 0}, 5}}});
+  }
+};
+INSTANTIATE_TEST_SUITE_P(WithAndWithoutKeepDeleted, Readers, testing::Bool());
+
+TEST_P(Readers, GetNoDeletedContentFromTheCopyForNewcomers) {
+  join(one_, kAnn);
+  edit(one_, kAnn, text('x', 5));
+  edit(one_, kAnn, text('y', 5));
+  join(one_, kBob);
+  edit(one_, kAnn, deletion('x'));
+  read(one_, kCem);
+  EXPECT_THAT(all_sent(one_, kCem), testing::AllOf(HasSubstr("yyyyy"), Not(HasSubstr("xxxxx"))));
+  open(one_, person(4));
+  sync(one_, person(4));
+  EXPECT_EQ(all_sent(one_, person(4)).find("xxxxx") != std::string::npos, GetParam()) << "a writer";
+}
+
+TEST_P(Readers, GetNoEditWhoseContentIsDeletedWhenItArrives) {
+  join(one_, kAnn);
+  edit(one_, kAnn, text('y', 5));
+  read(two_, kCem);
+  edit(one_, kAnn, deletion('x'));
+  edit(one_, kAnn, text('x', 5));
+  // As after offline work with an undo stack.
+  edit(one_, kAnn, text('z', 5).substr(0, 14) + deletion('z').substr(1));
+  const std::vector<std::string> edits = got<yjs::Edit>(two_, kCem);
+  EXPECT_TRUE(summary_of(edits).has(summary_of({text('x', 5), text('z', 5), deletion('z')}).outline()));
+  EXPECT_THAT(edits, testing::Each(testing::AllOf(Not(HasSubstr("xxxxx")), Not(HasSubstr("zzzzz")))));
+}
+
 TEST_F(DocumentRules, StatelessMessagesReachTheRoomOrAreCounted) {
   join(one_, kAnn, kName);
   join(two_, kBob, kName);

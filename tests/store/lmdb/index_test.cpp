@@ -64,8 +64,8 @@ StrokePtr revocation(Seq seq, const Revocation& revoked) {
   return make_stroke(kDeletionsChannel, kA, seq, core::revocation_data(revoked));
 }
 
-std::vector<Revocation> revocations(DiskStore& store, std::size_t limit = 10) {
-  return std::get<RevocationsListed>(store.ask(ListRevocations{limit})).revocations;
+std::vector<Revocation> revocations(DiskStore& store, std::size_t limit = 10, std::optional<Revocation> after = {}) {
+  return std::get<RevocationsListed>(store.ask(ListRevocations{limit, after})).revocations;
 }
 
 StoredChannel look_up(DiskStore& store, const Channel& channel) {
@@ -211,7 +211,10 @@ TYPED_TEST(IndexContract, RevocationsAreListedByTheirEndAndReplaceLostStrokes) {
              append_of({revocation(1, kEndsFirst), revocation(2, kEndsFirst), revocation(3, kEndsLast)}));
   EXPECT_THAT(revocations(this->store()), ElementsAre(kEndsLast, kEndsFirst));
   EXPECT_THAT(revocations(this->store(), 1), ElementsAre(kEndsLast));
+  EXPECT_THAT(revocations(this->store(), 1, kEndsLast), ElementsAre(kEndsFirst));
   DiskStore& store = this->restarted();
+  EXPECT_THAT(revocations(store, 1, kEndsLast), ElementsAre(kEndsFirst));
+  EXPECT_THAT(revocations(store, 1, kEndsFirst), ElementsAre());
   EXPECT_THAT(revocations(store), ElementsAre(kEndsLast, kEndsFirst));
   EXPECT_EQ(store.at_start().deletions, 0U);
   EXPECT_TRUE(std::get<DrawingsFiltered>(store.ask(FilterDrawings{10})).filter);

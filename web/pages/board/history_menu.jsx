@@ -2,10 +2,10 @@ import { MainMenu } from '@excalidraw/excalidraw';
 import { useBoard } from './board_context.js';
 import { Icon } from './icon.jsx';
 
-/** The entry "History" of the board's menu. */
+/** The entry "History" of the board's menu. Nodes give the history only to those who may write. */
 export function HistoryEntry() {
   const { client, channel, drawing, excalidraw: api, frame, texts, language, readOnly } = useBoard();
-  if (!client) return null;
+  if (!client || readOnly) return null;
   const show = async () => {
     const { openHistory } = await import('./history/board.jsx');
     const { title, credential, unsaved, makeRoom } = frame;

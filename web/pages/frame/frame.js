@@ -40,6 +40,7 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[look: {name: string, color: string}]} look The person has another name.
  * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
  * @property {[isDown: boolean]} pens The person has used the switch "Pens down". Call showPens() with its state.
+ * @property {[isReadOnly: boolean]} readOnly `isReadOnly` has changed.
  * @property {[isWatching: boolean]} watching `isWatching` has changed.
  * @property {[]} done The editor should take the focus.
  * @property {[]} access `links.access` has arrived.
@@ -58,6 +59,8 @@ export class Frame {
   title = '';
   /** The pens are down for this person. The editor takes no input, but still saves what waits. */
   isWatching = false;
+  /** This person lacks the right to write, and so nodes refuse her the history. */
+  isReadOnly = false;
   credential;
   links;
   gate;
@@ -198,6 +201,7 @@ export class Frame {
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
     if (isLive) this.#isNamedAccepted ||= this.credential.named?.isNamed;
+    if (this.isReadOnly !== Boolean(readOnly)) this.#events.emit('readOnly', (this.isReadOnly = !this.isReadOnly));
     if (isLive && !state.error) this.links.mayWrite = !readOnly;
     if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
       void this.links.learn();

@@ -6,6 +6,7 @@ import { iconButton } from '../common/dom.js';
 import { Frame } from '../frame/frame.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
+import { mayWriteWithoutToken } from '../../packages/excalidraw/rights.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
 import { Hand } from './hand.js';
@@ -141,7 +142,16 @@ async function start() {
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
   };
-  frame.header.actions.append(iconButton('history', texts.history, { onclick: showHistory }));
+  const historyButton = iconButton('history', texts.history, { onclick: showHistory, hidden: frame.isReadOnly });
+  frame.header.actions.append(historyButton);
+  frame.on('readOnly', (isReadOnly) => (historyButton.hidden = isReadOnly));
+  // Only nodes know whether a proxy adds a token.
+  const askRight = async () => {
+    if (!token && frame.links.access?.anonymous === 'read' && !(await mayWriteWithoutToken(`${home}ws`, channel)))
+      status.forbidDrawing();
+  };
+  frame.on('access', askRight);
+  void askRight();
   installPaperMenu({ drawing, frame, texts, say: (text) => status.say(text) });
   refuseFiles(() => status.say(texts.padNoFiles));
   installHook({ drawing, picture, live, view });

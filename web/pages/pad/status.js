@@ -57,6 +57,11 @@ export class Status {
     return !this.#readOnly && !this.#frame.isWatching && !['refused', 'deleted'].includes(this.#connection);
   }
 
+  forbidDrawing() {
+    this.#readOnly = true;
+    this.#show();
+  }
+
   /** Shows a message for some seconds. */
   say(text) {
     const { toast } = this.#elements;

@@ -69,8 +69,11 @@ export function keepHistory(texts, parts) {
   };
   const button = iconButton('history', texts.history, { onclick: open });
   frame.header.actions.append(button);
-  client.on('state', ({ phase }) => {
-    button.hidden = phase === 'stopped' || phase === 'refused';
+  const showButton = () => {
+    button.hidden = frame.isReadOnly || ['stopped', 'refused'].includes(client.state.phase);
     if (button.hidden) view?.close();
-  });
+  };
+  client.on('state', showButton);
+  frame.on('readOnly', showButton);
+  button.hidden = frame.isReadOnly;
 }
