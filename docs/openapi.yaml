@@ -1505,7 +1505,7 @@ components:
         problem:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
-          examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, origin_refused, token_required, token_expired, token_revoked,
+          examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, key_reused, origin_refused, token_required, token_expired, token_revoked,
             token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"

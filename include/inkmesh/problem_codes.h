@@ -87,6 +87,7 @@
   X(listing_restricted, refusal, "The cluster has no `auth`, so only local callers get the names of drawings.", "Ask at the admin address, or on the node's machine without a proxy.") \
   X(body_too_large, refusal, "The request's body is over the limit of its route.", "Send smaller parts. For a Yjs document, you can also raise `limits.document_message`.") \
   X(cursor_mismatch, refusal, "The cursor or event id belongs to another channel, or has strokes that the cluster has lost.", "Discard what you have read, and start again without it.") \
+  X(key_reused, refusal, "The `Idempotency-Key` was used in this channel for other data.", "Send the data with a new key.") \
   X(origin_refused, refusal, "`origins` does not list the page's origin. Without an `auth` key, that list defaults to localhost.", "Add the origin to the cluster file, and reload.") \
   X(token_required, refusal, "The client has sent no token, and `auth.anonymous` allows nothing.", "Send a token. If you did, check that no proxy removes it.") \
   X(token_expired, refusal, "The token has expired.", "Get a new token.") \

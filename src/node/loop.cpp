@@ -142,7 +142,10 @@ void Loop::turn() {
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
-  if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
+  if (now_.monotonic_ms >= parts_.core.next_wakeup()) {
+    step(Tick{});
+    parts_.server.set_hashes_names(!parts_.core.has_peer_without(Capability::hashed_names));
+  }
 
   parts_.core.end_turn(now_, effects_);
   audience_max_ = 0;

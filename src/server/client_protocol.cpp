@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "access/client_names.h"
 #include "base/clock.h"
 #include "base/random_seed.h"
 #include "model/coded_reason.h"
@@ -46,7 +47,11 @@ std::optional<std::uint64_t> expires_in_s(const access::Access& access) {
 }
 
 ClientProtocol::ClientProtocol(const Endpoint& endpoint, const ServerSettings& settings, const ServerSink& sink)
-    : endpoint_(endpoint), sink_(sink), node_(settings.node), random_(random_seed()) {
+    : endpoint_(endpoint),
+      sink_(sink),
+      node_(settings.node),
+      hashes_names_(settings.hashes_names),
+      random_(random_seed()) {
   apply(settings);
 }
 
@@ -75,11 +80,12 @@ std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientH
 std::optional<SendError> ClientProtocol::identify(ClientState& client, access::Access access,
                                                   wire::ClientHello&& hello) {
   client.access = std::move(access);
-  auto name = access::full_name(client.access, hello.client ? *hello.client : random_name());
-  if (!name) {
+  auto names = access::names_of(client.access, hello.client ? *hello.client : random_name(), *hashes_names_);
+  if (!names) {
     return refusal(ErrorCode::bad_message, "client must be at most 52 bytes: the node appends 12 that name the user");
   }
-  client.name = std::move(*name);
+  client.name = std::move(names->name);
+  client.other_name = names->other.empty() ? nullptr : std::make_unique<const ClientName>(std::move(names->other));
   client.user = client.access.user();
   if (client.user == nullptr && !(hello.name.empty() && hello.color.empty())) {
     client.user = std::make_shared<const User>(User{{}, std::move(hello.name), std::move(hello.color)});
@@ -191,7 +197,7 @@ std::uint32_t ClientProtocol::count_late(ClientState& client, CountsAs what, std
 }
 
 void ClientProtocol::set_author(Publish& publish, const ClientState& client) {
-  publish.client = client.name;
+  access::set_client(publish, client.name, client.other_name == nullptr ? ClientName() : *client.other_name);
   publish.user = client.access.user_id();
   publish.share = client.share;
 }

@@ -35,11 +35,12 @@ struct ProtocolState {
 /// One connection's state in the protocol.
 struct ClientState {
   ConnId conn = 0;
-  std::uint64_t share = 0;  ///< see share_of()
-  ClientName name;          ///< set once `opened`
-  access::Access access;    ///< set once `opened`
-  UserPtr user;             ///< from its token, or else as it says
-  bool opened = false;      ///< ConnOpened was reported
+  std::uint64_t share = 0;                       ///< see share_of()
+  ClientName name;                               ///< set once `opened`
+  std::unique_ptr<const ClientName> other_name;  ///< of a guest: see access::ClientNames
+  access::Access access;                         ///< set once `opened`
+  UserPtr user;                                  ///< from its token, or else as it says
+  bool opened = false;                           ///< ConnOpened was reported
   /// How many back ends its address had once it was connected, see is_back_end(). 0: it is no back end.
   std::uint32_t back_ends = 0;
   /// The token of the handshake's `Authorization: Bearer`. It counts where the client sends no other one. Empty: none.
@@ -188,6 +189,7 @@ class ClientProtocol {
   const Endpoint& endpoint_;
   const ServerSink& sink_;
   const NodeId node_;
+  const std::shared_ptr<const std::atomic<bool>> hashes_names_;
   LimitSettings limits_;
   FrameLimits frame_limits_;
   Rate signal_rate_;

@@ -22,8 +22,6 @@ bool apply_access(Publish& publish, const access::Access& access) {
   const bool is_admin = access.may(Right::admin, publish.channel);
   // Otherwise a guest's removals could take the room that the owner needs to remove them.
   if (publish.data.empty() && is_admin) publish.allowance = Allowance::unlimited;
-  // A node that lacks the drawing could accept a second stroke with another guest's op. Erasing it would take the first one out of the history.
-  if (!is_admin && access.user() == nullptr) publish.retry = true;
   if (publish.removes == nullptr || !is_permanent(*publish.removes)) return true;
   publish.caller = access.caller();
   return is_admin;

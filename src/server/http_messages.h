@@ -53,6 +53,7 @@ struct HttpRequest {
   std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
   std::string last_event_id = {};
   std::string idempotency_key = {};
+  bool hashes_names = true;  ///< see ServerSettings
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;

@@ -318,6 +318,10 @@ void Server::set_may_be_behind(bool may_be_behind) {
   shared_->may_be_behind.store(may_be_behind, std::memory_order_relaxed);
 }
 
+void Server::set_hashes_names(bool hashes) {
+  *shared_->settings.hashes_names = hashes;
+}
+
 void Server::refuse_clients(std::string reason) {
   auto refusal = reason.empty() ? nullptr : std::make_shared<const std::string>(std::move(reason));
   std::atomic_store(&shared_->refusal, std::move(refusal));

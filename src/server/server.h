@@ -1,6 +1,7 @@
 // The server for clients: WebSocket and HTTP on one port.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -81,6 +82,8 @@ struct ServerSettings : ServerPolicy {
   Routes routes;
   /// A message that waits longer for its compression is sent as it is: the processor is short.
   std::uint32_t compression_wait_ms = 20;
+  /// See Server::set_hashes_names().
+  std::shared_ptr<std::atomic<bool>> hashes_names = std::make_shared<std::atomic<bool>>(true);
 };
 
 /// News of a client's connection.
@@ -168,6 +171,8 @@ class Server {
   /// The node may lack strokes that others have. A Yjs client then sends all that the node lacks, which may be too large now and not
   /// later. So it gets some retries, see services/rooms/oversize_retries.h. Any thread.
   void set_may_be_behind(bool may_be_behind);
+  /// Whether guests that connect from now on get hashed names (access/client_names.h). Any thread.
+  void set_hashes_names(bool hashes);
 
   /// From now on new WebSocket handshakes and event streams get HTTP 503 with this reason. Other requests are served, and open connections
   /// stay. Empty: clients are taken again. Any thread.

@@ -216,7 +216,7 @@ void Publisher::take(std::string_view text, Clock::time_point now) {
     return;
   }
   std::string reason = code + ": " + object->text("message");
-  if (code == "op_reused") reason += " (this --client has drawn something else here: choose another name)";
+  if (code == "op_reused") reason += " (this --client has drawn here before: choose another name)";
   throw std::runtime_error(id ? "stroke " + std::to_string(*id) + ": " + reason : reason);
 }
 

@@ -1,11 +1,13 @@
 // inkmesh import: draws what a file has.
 #include "cli/drawings/import.h"
 
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "access/client_names.h"
 #include "access/encoding.h"
 #include "base/text.h"
 #include "cli/common/channel_name.h"
@@ -20,6 +22,13 @@
 
 namespace inkmesh::cli {
 namespace {
+
+bool shows_import(const ChannelSession& session) {
+  const std::vector<DrawnStroke> shown = read_drawing(session).strokes;
+  return std::any_of(shown.begin(), shown.end(), [&](const DrawnStroke& stroke) {
+    return access::is_name_of(stroke.client, session.settings.client);
+  });
+}
 
 int import_strokes(const DrawArguments& arguments, const std::string& text, const std::string& name) {
   Console console("import", arguments.quiet);
@@ -38,6 +47,7 @@ int import_strokes(const DrawArguments& arguments, const std::string& text, cons
     if (result == OrderedPublisher::Result::known) ++known;
     return result;
   });
+  if (known > 0 && known == strokes.size() && !shows_import(session)) throw nothing_drawn(name);
   const std::string files = content.files.empty() ? "" : " and " + counted(content.files.size(), "file");
   console.say("added " + counted(strokes.size() - known, "stroke") + files + " to " + arguments.channel + " as " +
               session.settings.client);
@@ -60,6 +70,12 @@ int with_remedy(const std::function<int()>& import) {
 }
 
 }  // namespace
+
+std::runtime_error nothing_drawn(const std::string& name) {
+  return std::runtime_error("nothing was drawn: " + name +
+                            " had been imported before, and all of it was removed since. "
+                            "To draw it again, import with another --client");
+}
 
 void publish_all(Console& console, std::size_t count, const char* changes, const std::string& done_and_next,
                  const std::function<OrderedPublisher::Result(std::size_t)>& publish) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <stdexcept>
 #include <string>
 
 #include "cli/common/commands.h"
@@ -26,5 +27,8 @@ void publish_all(Console& console, std::size_t count, const char* changes, const
 /// The name of the client that imports a file: `begin` and a text that belongs to the channel and to `content`. So nodes
 /// recognize what an earlier run has published. Throws UsageError if `begin` is not valid.
 ClientName importer(const std::string& begin, const Channel& channel, const std::string& content);
+
+/// The end of a repeated import of which the drawing shows nothing. `name`: of the file.
+std::runtime_error nothing_drawn(const std::string& name);
 
 }  // namespace inkmesh::cli

@@ -74,6 +74,7 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
   OrderedPublisher publisher(session, arguments.rate);
   Summary summary;
   std::size_t kept = 0;
+  std::size_t erased = 0;
   std::size_t stand_ins = 0;
   publish_all(console, planned.changes.size(), "change",
               " are on the board. The same command continues, and adds nothing twice", [&](std::size_t index) {
@@ -85,8 +86,10 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
                 if (result == Result::stored) summary.count(change.kind);
                 if (result == Result::stored && change.stand_in) ++stand_ins;
                 if (result == Result::known) ++kept;
+                if (result == Result::known && change.kind == Kind::added) ++erased;
                 return result;
               });
+  if (!scene.elements.empty() && erased + planned.gone == scene.elements.size()) throw nothing_drawn(name);
   const std::string changes = summary.text();
   console.say((changes.empty() ? "nothing is new" : changes) + " on " + arguments.channel + ", from " + name);
   if (stand_ins > 0) {

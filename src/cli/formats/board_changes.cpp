@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "access/client_names.h"
 #include "access/encoding.h"
 #include "base/json_writer.h"
 #include "cli/common/json_slice.h"
@@ -31,7 +32,7 @@ struct Versions {
   bool imported = false;  ///< by an earlier import of this file, and nobody has changed it since
 
   void add(const DrawnStroke& stroke, const ClientName& author, bool is_newest) {
-    const bool own = stroke.client.compare(0, author.size(), author) == 0;
+    const bool own = access::is_name_of(stroke.client, author);
     imported = own && (strokes.empty() || imported);
     strokes.push_back(&stroke);
     if (is_newest) newest = &stroke;

@@ -5,7 +5,9 @@
 
 #include "base/reserved_names.h"
 #include "base/size_text.h"
+#include "inkmesh/problem_codes.h"
 #include "model/drawing_size.h"
+#include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
 #include "model/shapes.h"
 #include "model/unproven_removals.h"
@@ -41,9 +43,23 @@ Stroke removal_of(const KnownOp& named, std::string user) {
 
 /// A version of a finished shape is not stored, unless it has a permanent removal of its own.
 bool is_late_version(const ChannelLog& log, const Publish& publish) {
+  if (publish.replaces_expunged) return true;
   if (log.withheld.finished().empty() || publish.data.empty() || publish.removes == nullptr) return false;
   const std::string* const shape = replacement_mark_in(*publish.removes);
   return shape != nullptr && is_finished(log.withheld.finished(), *shape) && !removes_for_good(*publish.removes);
+}
+
+Refusal reused_op(const Publish& publish, const KnownOp& known) {
+  if (!known.removed && is_of_key(publish.client, publish.op)) {
+    Refusal refusal{ErrorCode::op_reused,
+                    "this Idempotency-Key was used for other data. A repetition must be the same, byte for byte"};
+    refusal.problem = ProblemCode::key_reused;
+    return refusal;
+  }
+  const char* const use = known.removed
+                              ? "a stroke that was removed. Use a new op, or add \"retry\":true to a repetition"
+                              : "other data. A repetition must be the same, byte for byte";
+  return {ErrorCode::op_reused, "op " + std::to_string(publish.op) + " of this client was used for " + use};
 }
 
 Refusal unknown_op(const Channel& channel) {
@@ -60,6 +76,14 @@ Refusal unknown_op(const Channel& channel) {
 }  // namespace
 
 void Publisher::publish(ChannelLog& log, Publish&& publish) {
+  if (!publish.next_client.empty() && !find_op(publish) && !must_ask_peers(log, publish)) {
+    publish.client = std::exchange(publish.next_client, {});
+    publish.known.reset();
+    publish.is_op_unread = true;
+    publish.has_asked_peers = false;
+    Event renamed = std::move(publish);
+    return router_.admit(renamed);
+  }
   const Asker asker{publish.conn, publish.id};
   const std::string caller = publish.caller;
   const RangeSet finished = publish.finished;
@@ -103,11 +127,12 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
   if (log.deleted()) return Refusal{ErrorCode::deleted, "the channel was deleted"};
   // A publish of a known op is answered even while new ones are refused.
   const std::optional<KnownOp> known = find_op(publish);
-  if (known && known->removed) return *known;
+  // A gap cannot tell whether the data is the same. Nodes choose the ops of files and documents, and never reuse one.
+  if (known && known->removed)
+    return publish.retry || drawing_of(log.name) != log.name ? Decision(*known) : reused_op(publish, *known);
   if (known && !publish.removes_op) {
     if (known->data_hash == data_hash(publish.data, publish.removes.get())) return *known;
-    return Refusal{ErrorCode::op_reused,
-                   "op " + std::to_string(publish.op) + " of this client was used for other data"};
+    return reused_op(publish, *known);
   }
   if (is_late_version(log, publish)) return KnownOp::of_gap();
   // A publish that only removes makes room.
@@ -126,7 +151,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
   if (publish.removes != nullptr) {
     if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
   }
-  if (publish.retry && !catch_up_.up_to_date(log) && !repeated_.peers_to_ask(log).empty()) {
+  if (must_ask_peers(log, publish)) {
     if (repeated_.has_room(publish.conn)) return std::move(publish);
     return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
   }
@@ -150,6 +175,11 @@ Publisher::Decision Publisher::within_limit(const ChannelLog& log, Stroke&& stro
   return Refusal{ErrorCode::storage_full,
                  "the drawing is full: its size limit is " + format_size(limit) + " (size_limits). " + remedy,
                  kFullRetryMs, false, limit};
+}
+
+bool Publisher::must_ask_peers(const ChannelLog& log, const Publish& publish) const {
+  const bool may_be_known = publish.retry || (publish.checks_op && !log.self_home);
+  return may_be_known && !publish.has_asked_peers && !catch_up_.up_to_date(log) && !repeated_.peers_to_ask(log).empty();
 }
 
 /// The stroke that has the publish's op, as far as this node knows.

@@ -34,10 +34,12 @@ struct Refusal {
   std::uint32_t retry_ms = 0;  ///< see SendError
   bool lacks_strokes = false;  ///< this node asks its peers for them
   std::uint64_t limit = 0;     ///< see SendError
+  std::optional<ProblemCode> problem = {};
 };
 
 inline SendError error_for(const Asker& asker, Refusal refusal) {
-  return {asker.conn, asker.id, refusal.code, std::move(refusal.message), refusal.retry_ms, {}, refusal.limit};
+  return {asker.conn,       asker.id, refusal.code,  std::move(refusal.message),
+          refusal.retry_ms, {},       refusal.limit, refusal.problem};
 }
 
 class Publisher : Basics {
@@ -117,6 +119,7 @@ class Publisher : Basics {
   Decision within_limit(const ChannelLog& log, Stroke&& stroke, const Publish& publish) const;
   /// Adds the marks of the shapes that a permanent removal finishes.
   void add_finished(ChannelLog& log, const RangeSet& finished, Stroke& removal);
+  bool must_ask_peers(const ChannelLog& log, const Publish& publish) const;
   std::optional<KnownOp> find_op(const Publish& publish) const;
   std::optional<Refusal> check_removes(const ChannelLog& log, const RangeSet& removes) const;
 

@@ -73,7 +73,7 @@ MonotonicMs RepeatedPublishes::next_ms() const {
 /// Peers answer questions faster than rounds, so a round for each would pile up in a flood, with its channel in memory.
 void RepeatedPublishes::ask(Publish publish) {
   ChannelLog& log = logs_.at(publish.channel);
-  const bool has_round = catch_up_.has_room();
+  const bool has_round = publish.retry && catch_up_.has_room();
   if (has_round) catch_up_.request_round(log);
   if (const auto same = by_op_.find(key_of(publish)); same != by_op_.end()) {
     questions_.at(same->second).publishes.push_back(std::move(publish));
@@ -140,7 +140,7 @@ std::vector<Publish> RepeatedPublishes::take(Questions::iterator question) {
 void RepeatedPublishes::publish_again(std::vector<Publish> publishes, const std::optional<KnownOp>& known) {
   for (Publish& publish : publishes) {
     channels_.erase(channels_.find(&logs_.at(publish.channel)));
-    publish.retry = false;
+    publish.has_asked_peers = true;
     publish.known = known;
     publish.is_op_unread = !known;
     Event again = std::move(publish);

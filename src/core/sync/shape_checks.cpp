@@ -25,7 +25,9 @@ constexpr std::size_t kReplacedStrokesMax = 64;
 
 bool ShapeChecks::passes(ChannelLog& log, Publish& publish, Wait& wait) {
   // Only nodes publish to documents and files. A known op is answered as it is.
-  if (publish.removes == nullptr || publish.known || log.deleted() || drawing_of(log.name) != log.name) return true;
+  if (publish.removes == nullptr || publish.known || publish.replaces_expunged || log.deleted() ||
+      drawing_of(log.name) != log.name)
+    return true;
   if (publish.data.empty()) return finish_shapes(log, publish, wait);
   if (publish.replaces && replacement_mark_in(*publish.removes) == nullptr && !inherit(log, publish, wait))
     return false;
@@ -59,7 +61,7 @@ bool ShapeChecks::inherit(ChannelLog& log, Publish& publish, Wait& wait) {
     if (!shape->empty()) shapes.insert(std::move(*shape));
   }
   // Nothing is left of its shape. A permanent removal of its own must still be stored.
-  if (is_expunged && !removes_for_good(*publish.removes)) publish.known = KnownOp::of_gap();
+  if (is_expunged && !removes_for_good(*publish.removes)) publish.replaces_expunged = true;
   if (shapes.size() == 1)
     publish.removes = with_added(publish.data, *publish.removes, RangeSet({{*shapes.begin(), {{1, 1}}}}));
   return true;

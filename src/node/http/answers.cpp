@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/json_writer.h"
+#include "inkmesh/problem_codes.h"
 #include "wire/client_codec.h"
 
 namespace inkmesh::node {
@@ -41,9 +42,9 @@ HttpResponse response_to(const SendAck& ack) {
 HttpResponse response_to(const SendError& error) {
   SendError without_id = error;
   without_id.id.reset();
-  if (error.code == ErrorCode::op_reused)
-    without_id.message += ". A repeated op or Idempotency-Key needs the same data, byte for byte";
-  HttpResponse response = json_response(wire::http_status_of(error.code), wire::encode(without_id));
+  // For an Idempotency-Key, the standard's draft uses 409 to ask for a repetition.
+  const int status = error.problem == ProblemCode::key_reused ? 422 : wire::http_status_of(error.code);
+  HttpResponse response = json_response(status, wire::encode(without_id));
   if (error.retry_ms > 0) {
     response.headers.emplace_back("Retry-After", std::to_string((error.retry_ms + 999) / 1000));
   }

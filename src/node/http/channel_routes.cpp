@@ -6,8 +6,10 @@
 #include <utility>
 #include <variant>
 
+#include "access/client_names.h"
 #include "access/encoding.h"
 #include "base/random_seed.h"
+#include "model/idempotency_keys.h"
 #include "node/http/answers.h"
 #include "node/http/start_query.h"
 #include "server/http.h"
@@ -44,15 +46,17 @@ void choose_op(Publish& publish, std::string_view key) {
   constexpr std::size_t client_digits = 2;
   constexpr std::size_t op_digits = 13;
   const std::string hash = access::sha256(key);
-  publish.client = "key-" + hash.substr(0, client_digits);
+  publish.client = ClientName(core::kKeyClientStart) + hash.substr(0, client_digits);
   publish.op = 1 + std::stoull(hash.substr(client_digits, op_digits), nullptr, 16);
   publish.retry = true;
 }
 
-ClientName full_client_name(const HttpRequest& request, const ClientName& client) {
-  auto name = access::full_name(request.access, client);
-  if (!name) throw BadRequest("client must be at most 52 bytes: the node appends 12 that name the user");
-  return std::move(*name);
+/// `given`: empty if the node has chosen the name, which is `chosen` and no secret.
+access::ClientNames client_names(const HttpRequest& request, const ClientName& given, const ClientName& chosen) {
+  if (given.empty()) return {access::full_name(request.access, chosen).value()};
+  auto names = access::names_of(request.access, given, request.hashes_names);
+  if (!names) throw BadRequest("client must be at most 52 bytes: the node appends 12 that name the user");
+  return std::move(*names);
 }
 
 }  // namespace
@@ -69,8 +73,12 @@ HttpAction read_publish(HttpRequest& request, const RouteAddress& address) {
   auto parsed = wire::parse_http_publish(address.drawing, request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
   auto& publish = std::get<Publish>(parsed);
-  if (publish.client.empty()) choose_op(publish, request.idempotency_key);
-  publish.client = full_client_name(request, publish.client);
+  const ClientName given = publish.client;
+  // A script may start its counter again. Over a WebSocket, the wait for peers would let later publishes overtake this one.
+  publish.checks_op = !given.empty() && publish.op <= core::kCountedOpMax;
+  if (given.empty()) choose_op(publish, request.idempotency_key);
+  const access::ClientNames names = client_names(request, given, publish.client);
+  access::set_client(publish, names.name, names.other);
   publish.user = request.access.user_id();
   publish.share = request.share;
   publish.conn = request.conn;
@@ -81,7 +89,7 @@ HttpAction read_signal(HttpRequest& request, const RouteAddress& address) {
   auto parsed = wire::parse_http_signal(address.drawing, request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
   auto& sent = std::get<SignalSent>(parsed);
-  sent.signal.client = full_client_name(request, sent.signal.client.empty() ? unnamed_client() : sent.signal.client);
+  sent.signal.client = client_names(request, sent.signal.client, unnamed_client()).name;
   sent.signal.user = request.access.user_id();
   sent.share = request.share;
   sent.conn = request.conn;

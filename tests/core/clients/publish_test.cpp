@@ -166,5 +166,28 @@ TEST_F(PublishTest, AnOpOfOtherDataIsRefused) {
   EXPECT_EQ(error(), ErrorCode::op_reused);
 }
 
+TEST_F(PublishTest, AnOpThatAPeerHasCompactedIsAcknowledgedOnlyToARetry) {
+  turn({publish(5, true)});
+  OpAnswer answer = unknown_to_peer();
+  answer.found = answer.removed = true;
+  turn({frame_of("ws1", {answer})});
+  EXPECT_TRUE(first<SendAck>(effects).value_or(SendAck{}).removed);
+  Publish reused = publish(5, false);
+  reused.known = KnownOp::of_gap();
+  turn({reused});
+  EXPECT_EQ(error(), ErrorCode::op_reused);
+}
+
+TEST_F(PublishTest, ARetryIsLookedUpUnderBothNamesOfAGuest) {
+  Publish retry = publish(5, true);
+  retry.next_client = "hash";
+  turn({retry});
+  for (const char* client : {"ann", "hash"}) {
+    EXPECT_EQ(questions().at(0).client, client);
+    turn({frame_of("ws1", {unknown_to_peer()})});
+  }
+  EXPECT_EQ(all<Append>(effects).at(0).items.at(0).stroke->client, "hash");
+}
+
 }  // namespace
 }  // namespace inkmesh::publish_test

@@ -73,7 +73,7 @@ TEST_F(DelayedEventsTest, AnOpIsKnownAtEachStepOfItsGapsWayToTheStore) {
   ASSERT_TRUE(append);
   const auto expect_removed = [](const Effects& effects) {
     EXPECT_FALSE(first<Append>(effects));
-    EXPECT_TRUE(first<SendAck>(effects).value_or(SendAck{}).removed);
+    EXPECT_EQ(first<SendError>(effects).value_or(SendError{}).code, ErrorCode::op_reused);
   };
   expect_removed(turn({publish(1, "resting", 1)}));
   const auto told = first<SendFrame>(turn({frame_of("ws1", {OpQuery{7, "resting", "ann", 2}})}));

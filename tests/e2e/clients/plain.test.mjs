@@ -166,7 +166,7 @@ describe('without tokens', () => {
       assert.deepEqual([status, json.duplicate, json.origin, json.seq], [201, true, first.origin, first.seq]);
     }
     const reused = await post(ws2, { data: 'other' }, key);
-    assert.deepEqual([reused.status, reused.json.code], [409, 'op_reused']);
+    assert.deepEqual([reused.status, reused.json.code], [422, 'op_reused']);
     assert.equal((await post(ws2, { data: 'other' }, key, 'elsewhere')).status, 201);
     for (const op of [1, 2]) assert.equal((await post(ws1, { client: 'ann', op, data: op }, key)).status, 201);
     for (const body of [{}, { client: 'ann', data: 1 }, { op: 3, data: 1 }]) assert.equal((await post(ws1, body)).status, 400, JSON.stringify(body));

@@ -197,6 +197,11 @@ it('an import leaves out what was removed for good, and says so', async () => {
   assert.ok(published.ok, await published.text());
   assert.match(await succeed('import', cluster.nodes[0].http, channel, await save('gone.excalidraw', old)), /added 2 elements[^]*left out 1 element/);
   assert.deepEqual((await stored(channel)).map(({ id }) => id), ['z', 'a']);
+  await succeed('clear', cluster.nodes[0].http, channel, '--yes');
+  const again = await tool('import', cluster.nodes[0].http, channel, path.join(cluster.folder, 'gone.excalidraw'));
+  assert.match(again.stderr, /added 1 element/, 'only the element that it had left out');
+  await succeed('clear', cluster.nodes[0].http, channel, '--yes');
+  assert.equal((await tool('import', cluster.nodes[0].http, channel, path.join(cluster.folder, 'gone.excalidraw'))).code, 1);
 });
 
 it('a picture without a drawing is explained', async () => {

@@ -289,10 +289,12 @@ describe('clear', () => {
     assert.deepEqual(await exported(channel), later);
 
     assert.equal((await tool('import', cluster.nodes[0].http, channel, file)).code, 0);
+    assert.equal((await tool('import', cluster.nodes[0].http, channel, file)).code, 0, 'its strokes are there');
     assert.deepEqual(await exported(channel), [...later, ...drawn]);
     assert.equal((await tool('clear', cluster.nodes[1].http, channel, '--yes')).code, 0);
     const known = await tool('import', cluster.nodes[0].http, channel, file);
-    assert.match(known.stderr, /20 strokes had been imported before/);
+    assert.equal(known.code, 1);
+    assert.match(known.stderr, /nothing was drawn.*another --client/);
     assert.deepEqual(await exported(channel), [], 'removed strokes stay removed');
     assert.equal((await tool('import', cluster.nodes[0].http, channel, file, '--client', 'again')).code, 0);
     assert.deepEqual(await exported(channel), drawn);

@@ -5,9 +5,10 @@ import { pseudonymOf } from './pseudonym.js';
 const SESSION_KEY = 'inkmesh.client';
 const CLAIM_MS = 100; // after a reload, the old page may hold its lock for a moment: then it is tried again
 
-/** @returns {string} A new client name of 100 random bits. It must be unique, not secret. */
+/** @returns {string} A new client name of 100 random bits. It is a guest's secret, because nodes show only its hash. */
 export function randomClient() {
-  return [...Array(20)].map(() => Math.floor(32 * Math.random()).toString(32)).join('');
+  const bytes = globalThis.crypto?.getRandomValues(new Uint8Array(20)) ?? Array(20); // Node.js 18 has no global `crypto`
+  return [...bytes].map((byte = 32 * Math.random()) => (byte & 31).toString(32)).join('');
 }
 
 /** The names that this page uses. Only Web Locks know those of other pages. */

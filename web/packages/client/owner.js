@@ -48,10 +48,9 @@ export class Owner {
 
   /** @param {import('./outbox_entry.js').Entry} entry Without `owner`, its `client` may have the suffix of its owner. */
   has({ owner, client }) {
-    const { _name: name, _connection: connection } = this.#inkmesh;
-    const welcomed = connection.welcome?.client;
+    const welcomed = this.#inkmesh._connection.welcome?.client;
     if (owner !== undefined) return owner === this.id || (welcomed && owner === this.#bySuffix(welcomed));
-    return this.#isFixed || !welcomed || [undefined, name, welcomed].includes(client);
+    return this.#isFixed || !welcomed || [undefined, this.#inkmesh._name, welcomed].includes(client);
   }
 
   /** Without any other hint, the person is the one whose publishes wait in this tab. @param {string} id */
@@ -60,8 +59,10 @@ export class Owner {
     this.id ??= id;
     // Nodes or the token soon tell more, unless the page is offline.
     const isAsking = () => this.isGuess && this.#inkmesh.state.phase === 'connecting';
-    let end = () => {};
-    const ended = new Promise((resolve) => (end = () => resolve(undefined)));
+    /** @type {() => void} */
+    let end;
+    /** @type {Promise<void>} */
+    const ended = new Promise((resolve) => (end = resolve));
     const patience = new Alarm(this.#inkmesh._clock, end);
     patience.set(PATIENCE_MS);
     const off = this.#inkmesh.on('state', () => isAsking() || end());
@@ -121,7 +122,7 @@ export class Owner {
 
   /** @param {string} client */
   #bySuffix(client) {
-    const suffix = client.slice(this.#inkmesh._name.length);
+    const suffix = client.slice(this.#inkmesh._name.length).slice(-12); // a guest's name is a hash, which may be longer
     return suffix ? `suffix ${suffix}` : undefined;
   }
 

@@ -30,8 +30,8 @@ async function askUser(url) {
   const address = httpUrl(url.replace(/\/yjs$/, '/ws'), `welcome?client=${NAME}`);
   const answer = await fetch(address, { cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS) });
   if (!answer.ok) throw new Error(`HTTP ${answer.status}`, { cause: answer.status });
-  const suffix = (await answer.json()).client.slice(NAME.length);
-  const owner = suffix ? `suffix ${suffix}` : undefined;
+  const { client } = await answer.json();
+  const owner = client === NAME ? undefined : `suffix ${client.slice(-12)}`;
   memory.lastOwner = owner;
   firstUser();
   return userIn(owner);
