@@ -115,7 +115,7 @@ export function useInkmesh(channel, options = {}) {
     used.current.token = usedToken;
     binding.client.setToken(usedToken);
     // Others see the name of a new token only on a new connection.
-    binding.client.rename(used.current);
+    binding.client.rename({ name: used.current.name, color: used.current.color });
   }, [binding, usedToken]);
 
   useEffect(() => {
