@@ -27,7 +27,7 @@ export class BlockedClient {
         super(isBlocked() ? `${address}/blocked` : address, protocols);
       }
     }
-    const token = access.signer && (() => access.token('write'));
+    const token = access.signer && (() => access.token('admin'));
     const client = new InkmeshClient({ urls: [url], stay: true, client: name, token, WebSocket: Blocked, fallback: true });
     this.name = name;
     this.#client = client;
