@@ -58,6 +58,14 @@ def show(strokes):
             if op not in others:
                 print(sign, *op, json.dumps(stroke["data"]), flush=True)
 
+def start(subscribed):
+    if subscribed["mode"] != "delta":       # the cursor does not fit, and the whole drawing follows
+        for stroke in drawing():
+            print("-", stroke["client"], stroke["op"], json.dumps(stroke["data"]), flush=True)
+        for state in cursor, removals, copies, erased:
+            state.clear()
+    cursor.update(subscribed["cursor"])     # with the label, by which nodes check it
+
 def publish(op, **content):
     outbox[op] = json.dumps({"type": "publish", "id": op, "channel": channel, "op": op, **content})
     changed.set()
@@ -98,7 +106,9 @@ async def follow(ws):
         async for text in ws:
             message = json.loads(text)
             kind = message["type"]
-            if kind == "stroke":
+            if kind == "subscribed":
+                start(message)
+            elif kind == "stroke":
                 show([message])
             elif kind == "strokes":
                 show(message["strokes"])

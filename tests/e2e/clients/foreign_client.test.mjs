@@ -7,6 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, it } from 'node:test';
 import { Drawing, shapeOf } from '../../../web/packages/client/drawing.js';
+import { Client } from '../support/client.mjs';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 import { deleteChannel } from '../support/waits.mjs';
@@ -137,6 +138,25 @@ it('a foreign client keeps its drawing right', async () => {
   await late.shows('one', 'two', 'four', 'six');
   late.type('clear', 'seven');
   for (const follower of followers) await follower.shows('seven');
+});
+
+it('it drops the strokes that the cluster has lost', async (test) => {
+  const single = await Cluster.start({ nodes: 1 });
+  const follower = new Follower(single.urls);
+  test.after(() => {
+    follower.process.kill();
+    return single.stop();
+  });
+  const [node] = single.nodes;
+  const author = new Client({ urls: single.urls });
+  await author.publish(CHANNEL, 'lost');
+  await author.close();
+  await follower.shows('lost');
+  await node.kill();
+  await node.removeData();
+  node.start();
+  follower.type('new');
+  await follower.shows('new');
 });
 
 it('it learns that the drawing was deleted', async () => {
