@@ -79,7 +79,7 @@ export class Reader extends EventEmitter {
       ...(this.#lastId && { cursor: this.#lastId }),
       ...(this.polls && { once: '1' }),
       // Nodes ignore it. It identifies the request in Chromium.
-      attempt: `${this.name}.${++this.#attempts}`,
+      x_attempt: `${this.name}.${++this.#attempts}`,
     });
     this.url = readerUrls[this.at % readerUrls.length];
     this.#opened = { signer: access.signer };
