@@ -229,6 +229,9 @@ struct Compact {
   std::uint64_t removed_at = 0;  ///< deleted strokes go to the history with this time; 0: they do not
   /// Delete from the history what went there before that time, what is older than `keep_since`, and what was removed for good.
   std::optional<std::uint64_t> forget_before = {};
+  /// All strokes up to `upto` that are removed and not compacted, and all such removals without data. The store then reads only the log
+  /// around them, and reports nothing as expired. Nothing: it reads the whole log for removals.
+  std::optional<RangeSet> removed = {};
   TimeUs keys_since =
       0;  ///< gaps forget the idempotency keys of expired strokes before that time (model/idempotency_keys.h)
 };

@@ -68,6 +68,8 @@ struct Subscribe {
   RequestId id = 0;
   Channel channel;
   StartAt start;
+  /// Without this, the removed strokes of a drawing come as gaps. Files and documents are not affected.
+  bool may_see_removed = false;
 };
 
 struct Unsubscribe {
@@ -167,7 +169,8 @@ struct HistoryRequest {
   bool removed = false;      ///< with removed strokes, as far as a node has them in its history
   bool is_plain = false;     ///< with Kind::last: only the strokes that are painted, in that order
   std::optional<PaintingPlace> before =
-      {};  ///< with `is_plain`: the last strokes before this place, and not the newest ones
+      {};                        ///< with `is_plain`: the last strokes before this place, and not the newest ones
+  bool may_see_removed = false;  ///< see Subscribe. Without it, `removed` has no effect
 };
 
 /// Gives the cluster logs of a folder, or a page of another store's history. Answered by one LogsMerged.
@@ -243,8 +246,9 @@ struct Compacted {
   /// its oldest stroke.
   std::uint64_t oldest_removed = 0;
   TimeUs oldest_removed_ts = 0;
-  std::uint64_t freed_bytes = 0;  ///< by which StoredChannel::bytes has shrunk
-  bool has_keys = false;          ///< gaps still have keys that a later Compact::keys_since forgets
+  std::uint64_t freed_bytes = 0;   ///< by which StoredChannel::bytes has shrunk
+  std::uint64_t entries_read = 0;  ///< of the log: the cost
+  bool has_keys = false;           ///< gaps still have keys that a later Compact::keys_since forgets
 };
 
 /// The answer to an Erase.

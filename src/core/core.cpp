@@ -103,7 +103,7 @@ void Core::end_turn(const Now& now, Effects& effects) {
 MonotonicMs Core::next_wakeup() const {
   const Parts& parts = *parts_;
   const bool pending = parts.subscriptions.pending() || parts.presence.pending() || parts.catch_up.pending() ||
-                       parts.replication.pending() || parts.removals.pending();
+                       parts.replication.pending() || parts.versions.pending();
   if (pending) return parts.tick_ms;
   return std::min({parts.tick_ms + core::kTickMs, parts.signals.next_ms(), parts.repeated.next_ms()});
 }
@@ -235,6 +235,7 @@ void Core::Parts::on(const AccessChanged& event) {
   if (connection == nullptr) return;
   connection->user = event.user;
   if (event.rights == nullptr) return;
+  subscriptions.withhold_removed(event.conn, *event.rights);
   for (ChannelLog* log : subscriptions.forbidden(event.conn, *event.rights)) {
     subscriptions.unsubscribe(event.conn, *log);
     leave(event.conn, *log);
@@ -378,7 +379,6 @@ void Core::Parts::on(const Committed& event) {
   replication.on_committed(strokes);
   compaction.on_committed(strokes, event.duplicates);
   orphans.on_committed(strokes, event.duplicates);
-  removals.on_committed(strokes);
   notices.on_committed(strokes);
   former_readers.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
@@ -456,8 +456,6 @@ void Core::Parts::on(ReadDone& event) {
 
 void Core::Parts::on(Compacted& event) {
   want_repairs(event.channel, event.damaged);
-  if (ChannelLog* const log = logs.find(event.channel); log != nullptr && event.removed != 0)
-    removals.on_compacted(*log);
   logs.store().answer(std::move(event));
 }
 

@@ -2,32 +2,77 @@
 // drawing" in docs/reference/protocol.md). Duplicates have their own class.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "inkmesh/cursor.h"
 #include "inkmesh/painting_place.h"
+#include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
 #include "model/duplicates.h"
 
 namespace inkmesh::core {
 
-/// Takes about 64 bytes for each removed range, and 100 for each version of a shape.
-class HiddenStrokes {
+/// The numbers of `strokes` that the cursor covers.
+RangeSet covered_by(const RangeSet& strokes, const Cursor& cursor);
+
+/// The removed strokes of a channel, and where their removals are. Entries may come in any order, and twice.
+class RemovedSet {
  public:
-  /// Any stroke or gap, in any order. It may come twice.
+  /// Removals of one origin's strokes by another origin that are kept apart. Beyond that, those of the oldest strokes are joined in pairs.
+  static constexpr std::size_t kRemovalsMax = 4096;
+
   void add(const Stroke& entry);
-  /// True if the entries so far hide the stroke.
-  bool has(const Stroke& stroke, const Duplicates& duplicates) const;
+  void add(const RemovedSet& other);
+  /// For strokes that nobody can read any more.
+  void forget(const RangeSet& strokes);
+
+  /// By origin. It also has the removals without data, so that consecutive erasures take one range.
+  const RangeSet& strokes() const {
+    return *strokes_;
+  }
+  /// The same, but later changes do not affect it.
+  std::shared_ptr<const RangeSet> snapshot() const {
+    return strokes_;
+  }
+
+  /// A reader that begins at `start` must get the removals of the strokes that it gets. This moves `start` back before those between
+  /// `passed` and `heads`, and returns the earliest one before `passed`, which a slow clock can cause. A removal of strokes beyond
+  /// `heads` counts only if it is not older than `recent`.
+  std::optional<PaintingPlace> include_removals(Cursor& start, const Cursor& heads, const PaintingPlace& passed,
+                                                TimeUs recent) const;
 
  private:
-  /// The first number of each range, by its last one. They do not touch.
-  using Ranges = std::map<Seq, Seq>;
+  struct Removal {
+    Seq seq = 0;
+    TimeUs ts = 0;
+  };
+  /// Of one origin, by the highest number that they list.
+  using Removals = std::map<Seq, Removal>;
 
-  bool is_removed(const Origin& origin, Seq seq) const;
+  static void add_removal(Removals& removals, Seq last, Removal removal);
+  RangeSet& unshared();
 
-  std::map<Origin, Ranges, std::less<>> removed_;
+  std::shared_ptr<RangeSet> strokes_ = std::make_shared<RangeSet>();
+  std::map<Origin, std::map<Origin, Removals>, std::less<>>
+      removals_;  ///< by the origin of the strokes, and then by their own
+};
+
+/// The later versions of a channel's shapes. It takes about 200 bytes for each that is not removed.
+class ShapeVersions {
+ public:
+  /// Any stroke or gap, in any order. It may come twice.
+  void add(const Stroke& entry, const RangeSet& removed);
+  void forget(const RangeSet& removed);
+  /// True if a later version of the stroke's shape is painted. `heads`: only versions up to here count; null: all do.
+  bool hide(const Stroke& stroke, const RangeSet& removed, const Duplicates& duplicates, const Cursor* heads) const;
+
+ private:
   std::map<std::string, std::vector<PaintingPlace>> versions_;  ///< by their `NAME~replaced`
 };
 

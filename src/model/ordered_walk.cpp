@@ -26,7 +26,8 @@ struct OrderedWalk::Run {
 
 OrderedWalk::OrderedWalk(Direction direction, std::vector<Part> parts, std::size_t expected)
     : is_forward_(direction == Direction::forward),
-      budget_(4 * std::min<Seq>(expected, kWindowNumbersMax / 4)),
+      budget_(std::min(std::clamp<Seq>(parts.size(), 1, 4) * std::min<Seq>(expected, kWindowNumbersMax),
+                       kWindowNumbersMax)),
       width_(is_forward_ ? kOriginsReadUnseen : 4) {
   for (Part& part : parts) {
     if (part.after >= part.last) continue;
@@ -59,14 +60,6 @@ void OrderedWalk::move(std::size_t log, const Change& change) {
 
 TimeUs OrderedWalk::next_ts() const {
   return logs_[log_of(*open_.begin())].next_ts;
-}
-
-Cursor OrderedWalk::left() const {
-  Cursor::Map seqs;
-  for (const Log& log : logs_) {
-    if (log.last != 0) seqs.emplace_back(log.origin, log.last);
-  }
-  return Cursor(std::move(seqs));
 }
 
 OrderedWalk::Window OrderedWalk::next_window() const {
@@ -195,6 +188,17 @@ void OrderedWalk::pass(const Stroke& entry) {
 
 void OrderedWalk::skip(std::string_view origin) {
   move(find(origin), [](Log& log) { log.after = log.last; });
+}
+
+void OrderedWalk::skip(const RangeSet& unwanted) {
+  for (const auto& [origin, ranges] : unwanted.entries()) {
+    const std::size_t index = find(origin);
+    if (index == logs_.size() || logs_[index].origin != origin) continue;
+    const Seq last = logs_[index].last;
+    const auto range =
+        std::partition_point(ranges.begin(), ranges.end(), [last](const NumberRange& one) { return one.last < last; });
+    if (range != ranges.end() && range->first <= last) move(index, [&range](Log& log) { log.last = range->first - 1; });
+  }
 }
 
 }  // namespace inkmesh::core

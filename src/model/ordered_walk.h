@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "inkmesh/cursor.h"
+#include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
 
 namespace inkmesh::core {
@@ -48,8 +49,6 @@ class OrderedWalk {
   }
   /// No entry that is left comes before this time, in the walk's direction. Not after the end.
   TimeUs next_ts() const;
-  /// For each origin, the number up to which entries are left. For a backward walk.
-  Cursor left() const;
 
   /// Not after the end.
   Window next_window() const;
@@ -59,6 +58,8 @@ class OrderedWalk {
   void pass(const Stroke& entry);
   /// Leaves out the rest of that origin.
   void skip(std::string_view origin);
+  /// Leaves out the next entries of each origin, as far as the set has them. For a backward walk, and not between a window and its merge.
+  void skip(const RangeSet& unwanted);
 
  private:
   struct Log : Part {

@@ -1,7 +1,9 @@
 #include "model/removal_marks.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "base/reserved_names.h"
@@ -10,11 +12,18 @@
 namespace inkmesh::core {
 namespace {
 
-const RangeSet::Ranges& ranges_of(const RangeSet& set, std::string_view name) {
-  static const RangeSet::Ranges none;
-  const auto entry = std::partition_point(set.entries().begin(), set.entries().end(),
-                                          [name](const auto& each) { return each.first < name; });
-  return entry == set.entries().end() || entry->first != name ? none : entry->second;
+/// `text`: the key without kUnproven.
+RemovalKey unproven_key(std::string_view text) {
+  if (text.size() <= kEpochBytes + 1 || text[kEpochBytes] != '-' || !can_be_epoch(text.substr(0, kEpochBytes)))
+    return {};
+  RemovalKey key{RemovalKey::Kind::unproven, text.substr(0, kEpochBytes)};
+  text.remove_prefix(kEpochBytes + 1);
+  for (const std::string_view mark : {kExpunged, kOutdated}) {
+    if (text.back() == mark[1]) key.mark = mark;
+  }
+  if (!key.mark.empty()) text.remove_suffix(1);
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), key.latest.emplace());
+  return error == std::errc() && end == text.data() + text.size() ? key : RemovalKey();
 }
 
 /// The numbers of `all` up to `last` that `some` lacks.
@@ -39,12 +48,32 @@ RangeSet::Ranges without(const RangeSet::Ranges& all, const RangeSet::Ranges& so
 
 }  // namespace
 
+RemovalKey key_of(std::string_view name) {
+  using Kind = RemovalKey::Kind;
+  for (const std::string_view mark : {kExpunged, kOutdated}) {
+    if (ends_with(name, mark)) return {Kind::permanent, node_of(name), mark};
+  }
+  if (is_replacement_mark(name)) return {Kind::replaced};
+  if (ends_with(name, kFinished)) return {Kind::finished};
+  if (ends_with(name, kOriginal)) return {Kind::original};
+  if (ends_with(name, kUnproven)) return unproven_key(node_of(name));
+  return name == kShapesContinue ? RemovalKey() : RemovalKey{Kind::origin, epoch_of(name)};
+}
+
+bool can_be_epoch(std::string_view text) {
+  const auto is_allowed = [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z' && c != 'i' && c != 'l' && c != 'o' && c != 'u');
+  };
+  return text.size() == kEpochBytes && std::all_of(text.begin(), text.end(), is_allowed);
+}
+
 std::string_view epoch_of(std::string_view origin) {
   return origin.substr(origin.rfind('~') + 1);
 }
 
 std::string_view forgotten_epoch(std::string_view name) {
-  return ends_with(name, kExpunged) || ends_with(name, kOutdated) ? node_of(name) : std::string_view();
+  const RemovalKey key = key_of(name);
+  return key.kind == RemovalKey::Kind::permanent ? key.epoch : std::string_view();
 }
 
 std::string implicit_shape(std::string_view client, Op op) {
@@ -56,7 +85,7 @@ std::string implicit_shape(std::string_view client, Op op) {
 
 const std::string* replacement_mark_in(const RangeSet& removes) {
   for (const auto& [name, ranges] : removes.entries()) {
-    if (is_replacement_mark(name)) return &name;
+    if (key_of(name).kind == RemovalKey::Kind::replaced) return &name;
   }
   return nullptr;
 }
@@ -76,7 +105,7 @@ std::string marked_name(std::string_view origin, std::string_view mark) {
 }
 
 bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs) {
-  const RangeSet::Ranges& ranges = ranges_of(removes, name);
+  const RangeSet::Ranges& ranges = removes.of(name);
   const auto next = std::partition_point(ranges.begin(), ranges.end(),
                                          [seqs](const NumberRange& range) { return range.last < seqs.first; });
   return next != ranges.end() && next->first <= seqs.last;
@@ -84,7 +113,8 @@ bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs)
 
 void add_removed_strokes(const RangeSet& removes, RangeSet& all) {
   for (const auto& [name, ranges] : removes.entries()) {
-    if (is_replacement_mark(name) || ends_with(name, kOriginal)) continue;
+    const RemovalKey::Kind kind = key_of(name).kind;
+    if (kind == RemovalKey::Kind::replaced || kind == RemovalKey::Kind::original) continue;
     for (const NumberRange& range : ranges)
       all.add(name, range);
   }
@@ -92,7 +122,8 @@ void add_removed_strokes(const RangeSet& removes, RangeSet& all) {
 
 bool removes_for_good(const RangeSet& removes, std::string_view mark) {
   return std::any_of(removes.entries().begin(), removes.entries().end(), [mark](const auto& entry) {
-    return !forgotten_epoch(entry.first).empty() && ends_with(entry.first, mark);
+    const RemovalKey key = key_of(entry.first);
+    return key.kind == RemovalKey::Kind::permanent && (mark.empty() || key.mark == mark);
   });
 }
 
@@ -119,13 +150,25 @@ bool is_marked(const RangeSet& forgotten, std::string_view origin, Seq seq, std:
   return forgotten.has(marked_name(origin, mark), seq);
 }
 
+bool has_unnamed(const RangeSet& removes) {
+  if (!removes_for_good(removes)) return false;
+  RangeSet::Entries marked;
+  RangeSet::Entries named;
+  for (const auto& [name, ranges] : removes.entries()) {
+    const RemovalKey key = key_of(name);
+    if (key.kind == RemovalKey::Kind::permanent) marked.emplace_back(key.epoch, ranges);
+    if (key.kind == RemovalKey::Kind::origin) named.emplace_back(key.epoch, ranges);
+  }
+  return !RangeSet(std::move(marked)).without(RangeSet(std::move(named))).empty();
+}
+
 void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed) {
   // The removal must fit into a message. It causes the next compaction, which finds the others.
   std::size_t left = 1000;
   for (const auto& [origin, last] : upto.seqs()) {
     for (const std::string_view mark : {kExpunged, kOutdated}) {
       const std::string name = marked_name(origin, mark);
-      for (const NumberRange& range : without(ranges_of(forgotten, name), ranges_of(removed, origin), last)) {
+      for (const NumberRange& range : without(forgotten.of(name), removed.of(origin), last)) {
         if (left-- == 0) return;
         unnamed.add(origin, range);
         unnamed.add(name, range);

@@ -1,13 +1,15 @@
-// Names in the `removes` of a stroke that are no origins. They have the form of one, so nodes of all releases store them and
-// pass them on. But no epoch has the letters i, l, o and u (see epoch_from_bits()):
+// The keys in the `removes` of a stroke. Besides origins there are marks, which have the form of an origin, so nodes of all releases store
+// them and pass them on. But no epoch has the letters i, l, o and u (see epoch_from_bits()). Only key_of() reads their spelling:
 //
-//   EPOCH~expunged      a person removes these strokes for good, also from the history, whether they were removed before or not.
+//   EPOCH~expunged      a person removes these strokes permanently, also from the history, whether they were removed before or not.
 //                       EPOCH is that of their origin
 //   EPOCH~outdated      a node does the same: `keep` says so, or the strokes are duplicates of a removed one
-//   NAME~finished       all versions of a shape are removed for good: see shapes.h
+//   EPOCH-TS~unproven   with HASH~original: see unproven_removals.h
+//   NAME~finished       with shapes~continue: see shapes.h
 //   NAME~replaced       for clients: see is_replacement_mark()
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,7 +23,23 @@ namespace inkmesh::core {
 constexpr std::string_view kExpunged = "~expunged";
 constexpr std::string_view kOutdated = "~outdated";
 constexpr std::string_view kFinished = "~finished";
-constexpr std::string_view kOriginal = "~original";  ///< see unproven_removals.h
+constexpr std::string_view kUnproven = "~unproven";
+constexpr std::string_view kOriginal = "~original";
+constexpr std::string_view kShapesContinue = "shapes~continue";
+
+/// What a key means. The views point into the key, or to constants.
+struct RemovalKey {
+  enum class Kind { origin, permanent, unproven, replaced, finished, original, other };
+
+  Kind kind = Kind::other;
+  std::string_view epoch = {};        ///< of the process whose strokes it lists. Empty: it lists none
+  std::string_view mark = {};         ///< kExpunged or kOutdated; empty: an ordinary removal
+  std::optional<TimeUs> latest = {};  ///< with Kind::unproven: strokes with a later time are not removed
+};
+
+RemovalKey key_of(std::string_view name);
+/// False if no process can have that epoch.
+bool can_be_epoch(std::string_view text);
 
 /// The part of an origin behind `~`.
 std::string_view epoch_of(std::string_view origin);
@@ -59,6 +77,8 @@ inline bool is_forgotten(const RangeSet& forgotten, std::string_view origin, Seq
          (is_marked(forgotten, origin, seq, kExpunged) || is_marked(forgotten, origin, seq, kOutdated));
 }
 
+/// True if `removes` has strokes under a mark that it lacks under their origin.
+bool has_unnamed(const RangeSet& removes);
 /// Adds the strokes up to `upto` that `forgotten` has and `removed` lacks to `unnamed`, under their origin and under their mark: at
 /// most 1000 ranges. Nodes that had such a stroke before the mark still show it, so it needs a removal.
 void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed);

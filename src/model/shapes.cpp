@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "base/reserved_names.h"
-#include "base/text.h"
 #include "model/keyed_hash.h"
 #include "model/removal_marks.h"
 #include "model/unproven_removals.h"
@@ -35,7 +34,7 @@ std::string shape_of_mark(std::string_view mark, std::uint64_t number) {
 RangeSet finished_in(const RangeSet& removes) {
   RangeSet::Entries finished;
   for (const auto& entry : removes.entries()) {
-    if (ends_with(entry.first, kFinished)) finished.push_back(entry);
+    if (key_of(entry.first).kind == RemovalKey::Kind::finished) finished.push_back(entry);
   }
   return RangeSet(std::move(finished));
 }
@@ -55,7 +54,7 @@ std::vector<std::pair<Origin, Seq>> strokes_in(const RangeSet& removes, std::siz
   std::vector<std::pair<Origin, Seq>> strokes;
   for (const auto& [name, ranges] : removes.entries()) {
     const auto target = target_of(name);
-    if (!target || !target->mark.empty() || target->latest) continue;
+    if (!target || target->kind != RemovalKey::Kind::origin) continue;
     for (const NumberRange& range : ranges) {
       if (range.last - range.first >= count_max - strokes.size()) return {};
       for (Seq seq = range.first; seq <= range.last; ++seq)
@@ -94,18 +93,26 @@ std::string ShapeIndex::shape_at(std::string_view origin, Seq seq) const {
 }
 
 RangeSet ShapeIndex::finished_by(const RangeSet& removal, const RangeSet& removed) const {
-  std::map<Shape, std::vector<const Version*>> touched;
-  const Origin* origin = nullptr;
-  const RangeSet::Ranges* expunged = nullptr;
-  for (const Version& version : versions_) {
-    if (std::exchange(origin, version.place.first) != version.place.first)
-      expunged = &removal.of(marked_name(*origin, kExpunged));
-    if (RangeSet::has(*expunged, version.place.second)) touched.try_emplace(version.shape);
+  for (; indexed_ < versions_.size(); ++indexed_) {
+    const Version& version = versions_[indexed_];
+    by_place_.emplace(std::pair(epoch_of(*version.place.first), version.place.second), indexed_);
+    by_shape_.emplace(version.shape, indexed_);
   }
-  for (const Version& version : versions_) {
-    const auto shape = touched.find(version.shape);
-    if (shape != touched.end() && !is_forgotten(removed, *version.place.first, version.place.second))
-      shape->second.push_back(&version);
+  std::map<Shape, std::vector<const Version*>> touched;
+  for (const auto& [name, ranges] : removal.entries()) {
+    const RemovalKey key = key_of(name);
+    if (key.kind != RemovalKey::Kind::permanent || key.mark != kExpunged) continue;
+    for (const NumberRange& range : ranges) {
+      const auto end = by_place_.upper_bound({key.epoch, range.last});
+      for (auto next = by_place_.lower_bound({key.epoch, range.first}); next != end; ++next)
+        touched.try_emplace(versions_[next->second].shape);
+    }
+  }
+  for (auto& [shape, versions] : touched) {
+    for (auto [next, end] = by_shape_.equal_range(shape); next != end; ++next) {
+      const Version& version = versions_[next->second];
+      if (!is_forgotten(removed, *version.place.first, version.place.second)) versions.push_back(&version);
+    }
   }
   RangeSet::Entries marks;
   for (const auto& [shape, versions] : touched) {

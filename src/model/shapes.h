@@ -10,6 +10,7 @@
 // Versions of a finished shape are orphans (core/clients/orphans.h).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -23,8 +24,6 @@
 #include "inkmesh/stroke.h"
 
 namespace inkmesh::core {
-
-constexpr std::string_view kShapesContinue = "shapes~continue";
 
 /// The `NAME~finished` entries of `removes`.
 RangeSet finished_in(const RangeSet& removes);
@@ -51,6 +50,7 @@ class ShapeIndex {
   /// The `NAME~replaced` of that stroke, or else of a version that has replaced it. Empty: there is neither.
   std::string shape_at(std::string_view origin, Seq seq) const;
   /// The marks of the shapes whose current version `removal` expunges: the one that is shown, or the last one of an erased shape.
+  /// After the first call, which indexes all versions with 130 bytes each, the cost follows the removal.
   RangeSet finished_by(const RangeSet& removal, const RangeSet& removed) const;
   /// The permanent removal of the remaining versions of finished shapes.
   RangeSet removal_of_finished(const RangeSet& removed) const;
@@ -76,6 +76,10 @@ class ShapeIndex {
   std::set<std::string, std::less<>> names_;  ///< of origins and marks
   std::vector<Version> versions_;
   bool has_later_versions_ = false;
+  // The first `indexed_` of versions_.
+  mutable std::size_t indexed_ = 0;
+  mutable std::multimap<std::pair<std::string_view, Seq>, std::size_t> by_place_;  ///< by epoch and number
+  mutable std::multimap<Shape, std::size_t> by_shape_;
 };
 
 /// The strokes that `removes` lists under their origins. Empty if they are more than `count_max`.

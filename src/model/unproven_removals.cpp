@@ -5,13 +5,11 @@
 #include <iterator>
 #include <system_error>
 
-#include "base/text.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
 namespace {
 
-constexpr std::string_view kUnproven = "~unproven";
 constexpr std::size_t kOpenRangesMax = 256;
 /// Twice the most by which a node takes a peer's clock to be ahead. Equals UNPROVEN_LEAD_US in web/packages/client/drawing.js.
 constexpr TimeUs kUnprovenLeadUs = 120'000'000;
@@ -22,37 +20,17 @@ std::optional<std::uint64_t> decimal_of(std::string_view digits) {
   return error == std::errc() && end == digits.data() + digits.size() ? std::optional(number) : std::nullopt;
 }
 
-/// See epoch_from_bits().
-bool can_be_epoch(std::string_view text) {
-  const auto is_allowed = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z' && c != 'i' && c != 'l' && c != 'o' && c != 'u');
-  };
-  return text.size() == kEpochBytes && std::all_of(text.begin(), text.end(), is_allowed);
-}
-
 /// Nothing for all other names.
 std::optional<RemovalTarget> unproven_target(std::string_view name) {
-  if (!ends_with(name, kUnproven)) return std::nullopt;
-  std::string_view text = node_of(name);
-  if (text.size() <= kEpochBytes + 1 || text[kEpochBytes] != '-' || !can_be_epoch(text.substr(0, kEpochBytes)))
-    return std::nullopt;
-  RemovalTarget target{text.substr(0, kEpochBytes), {}, {}};
-  text.remove_prefix(kEpochBytes + 1);
-  for (const std::string_view mark : {kExpunged, kOutdated}) {
-    if (text.back() == mark[1]) target.mark = mark;
-  }
-  target.latest = decimal_of(text.substr(0, text.size() - (target.mark.empty() ? 0 : 1)));
-  return target.latest ? std::optional(target) : std::nullopt;
+  const RemovalKey key = key_of(name);
+  return key.kind == RemovalKey::Kind::unproven ? std::optional(key) : std::nullopt;
 }
 
 }  // namespace
 
 std::optional<RemovalTarget> target_of(std::string_view name) {
-  RemovalTarget target{epoch_of(name), {}, {}};
-  for (const std::string_view mark : {kExpunged, kOutdated}) {
-    if (ends_with(name, mark)) target = {node_of(name), mark, {}};
-  }
-  return can_be_epoch(target.epoch) ? target : unproven_target(name);
+  const RemovalKey key = key_of(name);
+  return can_be_epoch(key.epoch) ? std::optional(key) : std::nullopt;
 }
 
 std::string unproven_name(const RemovalTarget& target, TimeUs latest) {
@@ -87,7 +65,7 @@ void add_original_hash(RangeSet& removes, std::uint64_t hash) {
 
 std::optional<std::uint64_t> original_hash(const RangeSet& removes) {
   for (const auto& [name, ranges] : removes.entries()) {
-    if (!ends_with(name, kOriginal)) continue;
+    if (key_of(name).kind != RemovalKey::Kind::original) continue;
     if (const auto hash = decimal_of(node_of(name))) return hash;
   }
   return std::nullopt;

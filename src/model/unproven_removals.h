@@ -21,15 +21,12 @@
 
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh::core {
 
-/// What a name in `removes` refers to. The views point into that name, or to constants.
-struct RemovalTarget {
-  std::string_view epoch;        ///< of the process whose strokes it lists
-  std::string_view mark;         ///< kExpunged or kOutdated; empty: an ordinary removal
-  std::optional<TimeUs> latest;  ///< for an unproven name: strokes with a later time are not removed
-};
+/// A key that lists strokes of a process.
+using RemovalTarget = RemovalKey;
 
 /// Nothing if no process can have the name's epoch, as with `NAME~replaced`.
 std::optional<RemovalTarget> target_of(std::string_view name);

@@ -1,7 +1,6 @@
 #include "model/withholding_reader.h"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <string>
 
@@ -11,7 +10,6 @@
 namespace inkmesh::core {
 namespace {
 
-constexpr std::size_t kRememberedHashesMax = 1024;
 constexpr std::size_t kHashedPageBytes = std::size_t{1} << 20;
 constexpr std::size_t kHashedPageStrokes = 4096;
 
@@ -69,15 +67,7 @@ bool WithholdingReader::withhold(const Read& read, ReadDone& done) {
 
 std::optional<std::uint64_t> WithholdingReader::hash_before(const Stroke& stroke) {
   if (stroke.gap != nullptr) return 0;  // it has its own
-  Seq seq = 0;
-  std::uint64_t running_hash = 0;
-  if (const auto past = hashes_.lower_bound({stroke.channel, stroke.origin, stroke.seq}); past != hashes_.begin()) {
-    const auto& [place, hash] = *std::prev(past);
-    if (std::get<0>(place) == stroke.channel && std::get<1>(place) == stroke.origin) {
-      seq = std::get<2>(place);
-      running_hash = hash;
-    }
-  }
+  auto [seq, running_hash] = hashes_.before(stroke.channel, stroke.origin, stroke.seq);
   Read read{0, stroke.channel, {}, kHashedPageBytes, 0, stroke.origin};
   while (seq + 1 < stroke.seq) {
     read.after.set(stroke.origin, seq);
@@ -91,8 +81,7 @@ std::optional<std::uint64_t> WithholdingReader::hash_before(const Stroke& stroke
       seq = earlier->seq;
     }
   }
-  if (hashes_.size() >= kRememberedHashesMax) hashes_.clear();
-  if (running_hash != kUnknownHash) hashes_.emplace(std::tuple(stroke.channel, stroke.origin, seq), running_hash);
+  hashes_.add(stroke.channel, stroke.origin, {seq, running_hash});
   return running_hash;
 }
 

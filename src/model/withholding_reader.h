@@ -7,13 +7,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
-#include <tuple>
 #include <utility>
 
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
+#include "model/known_hashes.h"
 
 namespace inkmesh::core {
 
@@ -37,9 +36,7 @@ class WithholdingReader {
   std::optional<std::uint64_t> hash_before(const Stroke& stroke);
 
   const ReadStored read_stored_;
-  /// Running hashes at the starts of recent pages. Stores have none for single strokes, so each page would otherwise have to read
-  /// the log from its start.
-  std::map<std::tuple<Channel, Origin, Seq>, std::uint64_t> hashes_;
+  KnownHashes hashes_{1024};  ///< at the starts of recent pages
 };
 
 }  // namespace inkmesh::core

@@ -28,6 +28,9 @@ class IndexedCore : public IndexOfCore, public Core {
 
   void step(Event event, const Now& now, Effects& effects) {
     note(event);
+    // As the server does for a client that may write.
+    if (auto* const subscribe = std::get_if<Subscribe>(&event)) subscribe->may_see_removed = readers_may_write;
+    if (auto* const request = std::get_if<HistoryRequest>(&event)) request->may_see_removed = readers_may_write;
     const std::size_t first = effects.size();
     Core::step(std::move(event), now, effects);
     answer(first, now, effects);
@@ -44,6 +47,7 @@ class IndexedCore : public IndexOfCore, public Core {
 
   /// Queries stay among the effects, and get no answer.
   bool is_slow = false;
+  bool readers_may_write = true;
 
  private:
   static store::MemoryIndex index_of(const std::vector<StoredHead>& heads) {

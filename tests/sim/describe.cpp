@@ -29,7 +29,7 @@ std::string conn_text(ConnId conn) {
 }
 
 std::string mode_text(Mode mode) {
-  constexpr std::array<const char*, 4> names{"delta", "full", "since", "live"};
+  constexpr std::array names{"delta", "full", "since", "live", "last"};
   return names.at(static_cast<std::size_t>(mode));
 }
 

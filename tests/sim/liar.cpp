@@ -37,7 +37,8 @@ void Liar::act() {
   const ConnId conn = connections_[index].conn;
   const Channel channel = "drawing_" + std::to_string(random_.between(1, world_.options().channels));
   const std::uint64_t kind = random_.below(10);
-  if (kind == 0) return node.feed(Subscribe{conn, ++last_request_, channel, false_start(channel)});
+  if (kind == 0)
+    return node.feed(Subscribe{conn, ++last_request_, channel, false_start(channel), last_request_ % 2 == 0});
   if (kind == 1) {
     return node.server().ask_history(
         channel, false_start(channel), [](const HistoryPage& /*page*/) {}, random_.chance(500));
@@ -96,7 +97,9 @@ RangeSet Liar::false_removes(const Channel& channel) {
         removes.add(core::marked_name(origin, mark), range);
         break;
       case 2:
-        removes.add(core::unproven_name({epoch, random_.chance(500) ? mark : std::string_view(), {}}, kNumberMax),
+        removes.add(core::unproven_name(
+                        {core::RemovalKey::Kind::unproven, epoch, random_.chance(500) ? mark : std::string_view(), {}},
+                        kNumberMax),
                     range);
         core::add_original_hash(removes, random_.next());
         break;

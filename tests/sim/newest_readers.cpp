@@ -84,21 +84,30 @@ bool is_lasting(const Checker::ChannelRecord& record, const Strokes& copies) {
 
 }  // namespace
 
-NewestRead::NewestRead(World& world, NodeIndex node, Channel channel, std::uint32_t count, ConnKind kind)
+NewestRead::NewestRead(World& world, NodeIndex node, Channel channel, std::uint32_t count, ConnKind kind,
+                       bool is_viewer)
     : world_(world),
       node_(world.node(node)),
       node_starts_(node_.starts()),
       channel_(std::move(channel)),
       count_(count) {
+  if (is_viewer) {
+    // The store of a loaded channel may be ahead of its reports.
+    const std::vector<StoredHead> loaded = node_.core().committed(channel_);
+    for (const StoredHead& head : loaded.empty() ? node_.store().heads() : loaded) {
+      if (head.channel == channel_) hidden_upto_.set(head.origin, head.seq);
+    }
+  }
   if (kind == ConnKind::http) {
-    node_.server().ask_history(channel_, newest(count), [this](const HistoryPage& page) {
+    const HistoryRequest request{0, channel_, newest(count), false, false, false, {}, !is_viewer};
+    node_.server().ask_history(request, [this](const HistoryPage& page) {
       entries_ = page.strokes;
       check(page.cursor, page.complete);
     });
     return;
   }
   conn_ = node_.server().open(*this, 1, kind);
-  node_.feed(Subscribe{conn_, 1, channel_, newest(count)});
+  node_.feed(Subscribe{conn_, 1, channel_, newest(count), !is_viewer});
   world.agenda().after(kNewestPatienceUs, [this] { close(); });
 }
 
@@ -115,9 +124,25 @@ void NewestRead::receive(std::uint64_t /*session*/, const Effect& effect) {
   }
 }
 
+void NewestRead::check_viewer() {
+  const auto record = world_.checker().channels().find(channel_);
+  if (record == world_.checker().channels().end()) return;
+  for (const StrokePtr& removal : record->second.removals) {
+    if (removal->seq > hidden_upto_.at(removal->origin) ||
+        record->second.lost.count({removal->origin, removal->seq}) != 0)
+      continue;
+    for (const StrokePtr& entry : entries_) {
+      if (entry->data.empty() || !removal->removes->has(entry->origin, entry->seq)) continue;
+      world_.checker().violation(channel_, node_.id() + " gives a viewer " + painting::place_of(*entry) +
+                                               ", although it has its removal " + painting::place_of(*removal));
+    }
+  }
+}
+
 /// The reader may lack a stroke only if it paints `count_` newer ones.
 void NewestRead::check(const Cursor& cursor, bool complete) {
   complete_ = complete;
+  check_viewer();
   const auto record = world_.checker().channels().find(channel_);
   if (!complete || record == world_.checker().channels().end() || record->second.delete_asked) return;
   const Strokes painted = painting::drawing(entries_);
@@ -159,7 +184,7 @@ void NewestReads::read() {
   const Channel& channel = random_.pick(channels);
   const auto count = static_cast<std::uint32_t>(random_.below(12));
   const std::vector<ConnKind> kinds = {ConnKind::text, ConnKind::stream, ConnKind::http};
-  reads_.emplace_back(world_, node, channel, count, random_.pick(kinds));
+  reads_.emplace_back(world_, node, channel, count, random_.pick(kinds), reads_.size() % 2 == 0);
 }
 
 void check_newest_readers(World& world, Random random) {

@@ -16,10 +16,11 @@ inline StartAt newest(std::uint64_t count) {
 
 /// One read of the newest strokes, up to the first `live` or of one history page. If the answer is complete, it must paint the newest
 /// strokes of the drawing at its cursor. It must outlive the run.
+/// A viewer must also get no stroke whose removal the node had at the request.
 class NewestRead : public ServerUser {
  public:
   /// The node must be up. `kind`: `text`, `stream` or `http`.
-  NewestRead(World& world, NodeIndex node, Channel channel, std::uint32_t count, ConnKind kind);
+  NewestRead(World& world, NodeIndex node, Channel channel, std::uint32_t count, ConnKind kind, bool is_viewer = false);
 
   /// Nothing: there is no answer yet.
   std::optional<bool> complete() const {
@@ -40,6 +41,7 @@ class NewestRead : public ServerUser {
 
  private:
   void close();
+  void check_viewer();
   void check(const Cursor& cursor, bool complete);
 
   World& world_;
@@ -48,6 +50,7 @@ class NewestRead : public ServerUser {
   const ClientName name_ = "newest";
   const Channel channel_;
   const std::uint32_t count_;
+  Cursor hidden_upto_;  ///< removals that a viewer must not see the strokes of
   ConnId conn_ = 0;
   Strokes entries_;
   std::optional<bool> complete_;

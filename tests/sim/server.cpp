@@ -44,7 +44,7 @@ void Server::end(ConnId conn) {
 }
 
 void Server::ask_history(const Channel& channel, const StartAt& start, PageSink sink, bool removed) {
-  ask_history(HistoryRequest{0, channel, start, false, removed}, std::move(sink));
+  ask_history(HistoryRequest{0, channel, start, false, removed, false, {}, true}, std::move(sink));
 }
 
 void Server::ask_history(HistoryRequest request, PageSink sink) {

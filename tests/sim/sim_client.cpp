@@ -155,7 +155,7 @@ void SimClient::send_subscribe(const Channel& channel, Subscription& subscriptio
     }
   }
   requests_[last_request_] = Request{channel, 0};
-  send(Subscribe{conn_, last_request_, channel, start});
+  send(Subscribe{conn_, last_request_, channel, start, true});
 }
 
 void SimClient::unsubscribe(const Channel& channel) {

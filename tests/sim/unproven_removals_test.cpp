@@ -99,7 +99,7 @@ TEST(UnprovenRemovals, NeitherAMarkAloneNorAFalseNodeNorAnOwnTimeReachesLaterStr
   Lesson lesson;
   const Epoch epoch(core::epoch_of(lesson.origin));
   for (const std::string& name : {epoch + "~expunged", epoch + "~outdated", "ws3~" + epoch, "nobody~" + epoch,
-                                  core::unproven_name({epoch, {}, {}}, kNumberMax)})
+                                  core::unproven_name({core::RemovalKey::Kind::unproven, epoch}, kNumberMax)})
     lesson.erase(1, RangeSet({{name, {{1, 1000}}}}));
   lesson.draw(2);
   lesson.expect_everywhere({1, 2}, {1, 2});

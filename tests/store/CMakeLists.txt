@@ -11,7 +11,7 @@ inkmesh_test(test_store
 
 inkmesh_test(test_store_runs
   LABELS store short
-  SOURCES commit_schedule_test.cpp common/newest_strokes_test.cpp lmdb/differential_test.cpp common/run_record_test.cpp lmdb/run_table_test.cpp lmdb/sizes_test.cpp lmdb/upgrade_test.cpp
+  SOURCES commit_schedule_test.cpp lmdb/differential_test.cpp common/run_record_test.cpp lmdb/run_table_test.cpp lmdb/sizes_test.cpp lmdb/upgrade_test.cpp
   LINKS inkmesh_memory_store inkmesh_store_files
 )
 inkmesh_link_first(test_store_runs inkmesh_store inkmesh_model)

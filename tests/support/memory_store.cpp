@@ -419,9 +419,11 @@ Compacted MemoryStore::compact_records(const Compact& compact) {
     named.add(strokes[origin]);
   }
   if (!answer.damaged.empty()) return answer;
-  const RangeSet removed = named.take();
-  find_duplicates(channel, removed, answer.duplicates);
-  core::add_unnamed(channel.forgotten, removed, compact.upto, answer.duplicates);
+  const RangeSet removed = compact.removed ? *compact.removed : named.take();
+  if (!compact.removed) {
+    find_duplicates(channel, removed, answer.duplicates);
+    core::add_unnamed(channel.forgotten, removed, compact.upto, answer.duplicates);
+  }
   core::Expiry expiry(compact);
   for (const auto& [origin, old] : strokes) {
     if (old.empty()) continue;
@@ -453,7 +455,7 @@ Compacted MemoryStore::compact_records(const Compact& compact) {
   for (auto op = channel.ops.begin(); op != channel.ops.end();)
     op = channel.removed_ops.has(op->first.first, op->first.second) ? channel.ops.erase(op) : std::next(op);
   answer.done = true;
-  expiry.finish(answer);
+  if (!compact.removed) expiry.finish(answer);
   return answer;
 }
 

@@ -9,16 +9,15 @@
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
 #include "core/clients/lingering_interest.h"
-#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/clients/painted_search.h"
 #include "core/clients/presence.h"
 #include "core/clients/publish.h"
-#include "core/clients/removal_index.h"
 #include "core/clients/repeated_publishes.h"
 #include "core/clients/signals.h"
 #include "core/clients/size_limits.h"
 #include "core/clients/subscriptions.h"
+#include "core/clients/version_scans.h"
 #include "core/sync/sync_parts.h"
 
 namespace inkmesh::core {
@@ -32,14 +31,13 @@ struct ClientParts {
   void flush();
 
   Connections connections;
-  RemovalIndex removals;
+  VersionScans versions;
   FanOut fan_out;
   Admission admission;
   RepeatedPublishes repeated;
   SizeLimits size_limits;
   Publisher publisher;
   Orphans orphans;
-  NewestStarts newest;
   PaintedSearch painted;
   CursorChecks cursor_checks;
   HistoryPages history_pages;

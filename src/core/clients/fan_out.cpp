@@ -94,7 +94,12 @@ void FanOut::remove(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
   erase_following(audience, conn);
   erase_sorted(audience.others, conn);
+  erase_sorted(audience.viewers, conn);
   if (audience.empty() && !audience.listed) audiences_.erase(log);
+}
+
+void FanOut::withhold_removed(ConnId conn, ChannelLog& log) {
+  insert_sorted(audiences_.of(log).viewers, conn);
 }
 
 void FanOut::follow(ConnId conn, ChannelLog& log) {
@@ -154,7 +159,7 @@ void FanOut::deliver(ChannelLog& log, OriginLog& origin_log, const StrokePtr& st
   Audience* const audience = audiences_.find(log);
   if (audience == nullptr) return;
   // A stroke can arrive after its removal.
-  audience->kept.push_back(log.withheld.for_client(stroke));
+  audience->kept.push_back(log.view.for_reader(stroke, true));
   if (!std::exchange(audience->listed, true)) channels_.emplace_back(&log);
 }
 
@@ -181,7 +186,7 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
     DeliverPlain plain;
     if (audience.plain != nullptr) {
       for (const StrokePtr& entry : in_painting_order({begin, end}))
-        audience.plain->events.pass(log, removals_, entry, audience.plain->cursor, plain);
+        audience.plain->events.pass(log, entry, audience.plain->cursor, plain);
     }
     if (std::vector<ConnId> full = count_for_following(audience, part, plain); !full.empty()) {
       for (const ConnId conn : full)
@@ -190,12 +195,12 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
     }
     if (begin == kept.begin() && end == kept.end()) {
       part.strokes = std::move(kept);
-      send_to_following(audience, std::move(part), std::move(plain));
+      send_to_following(log, audience, std::move(part), std::move(plain));
       break;
     }
     part.strokes = Strokes(begin, end);
     cursor = cursor_after(cursor, part.strokes);
-    send_to_following(audience, std::move(part), std::move(plain));
+    send_to_following(log, audience, std::move(part), std::move(plain));
   }
   return stopped;
 }
@@ -211,16 +216,36 @@ std::vector<ConnId> FanOut::count_for_following(const Audience& audience, const 
   return full;
 }
 
-void FanOut::send_to_following(Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain) {
+void FanOut::send_to_following(const ChannelLog& log, Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain) {
   if (audience.following.empty()) return;
   if (!audience.recipients) audience.recipients = std::make_shared<const std::vector<ConnId>>(audience.following);
   sent_ += part.strokes.size() * audience.following.size();
   part.to = audience.recipients;
   const std::size_t plain_count = audience.plain == nullptr ? 0 : audience.plain->count;
-  if (plain_count < audience.following.size()) turn_.emit(std::move(part));
+  if (plain_count < audience.following.size()) {
+    if (!audience.viewers.empty()) send_to_viewers(log, audience, part);
+    if (!part.to->empty()) turn_.emit(std::move(part));
+  }
   if (plain_count == 0 || plain.events.empty()) return;
   plain.to = audience.recipients;
   turn_.emit(std::move(plain));
+}
+
+/// If the part has removed strokes, the viewers get a frame of their own, and leave its recipients.
+void FanOut::send_to_viewers(const ChannelLog& log, const Audience& audience, DeliverStrokes& part) {
+  const auto for_viewer = [&log](const StrokePtr& stroke) { return log.view.for_reader(stroke, false); };
+  const auto is_shown = [&](const StrokePtr& stroke) { return for_viewer(stroke) == stroke; };
+  if (std::all_of(part.strokes.begin(), part.strokes.end(), is_shown)) return;
+  std::vector<ConnId> viewers;
+  std::vector<ConnId> writers;
+  for (const ConnId conn : audience.following)
+    (std::binary_search(audience.viewers.begin(), audience.viewers.end(), conn) ? viewers : writers).push_back(conn);
+  part.to = std::make_shared<const std::vector<ConnId>>(std::move(writers));
+  if (viewers.empty()) return;
+  DeliverStrokes withheld = part;
+  withheld.to = std::make_shared<const std::vector<ConnId>>(std::move(viewers));
+  std::transform(part.strokes.begin(), part.strokes.end(), withheld.strokes.begin(), for_viewer);
+  turn_.emit(std::move(withheld));
 }
 
 }  // namespace inkmesh::core

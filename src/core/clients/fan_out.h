@@ -13,7 +13,6 @@
 
 #include "core/clients/connections.h"
 #include "core/clients/plain_events.h"
-#include "core/clients/removal_index.h"
 #include "core/cluster/turn.h"
 #include "core/log/channel_states.h"
 #include "inkmesh/effect.h"
@@ -31,14 +30,16 @@ std::size_t id_bytes_of(const Cursor& cursor, std::size_t stroke_bytes);
 
 class FanOut {
  public:
-  FanOut(Turn& turn, ChannelLogs& logs, Connections& connections, const RemovalIndex& removals)
-      : turn_(turn), connections_(connections), removals_(removals), audiences_(logs) {}
+  FanOut(Turn& turn, ChannelLogs& logs, Connections& connections)
+      : turn_(turn), connections_(connections), audiences_(logs) {}
 
   // ---- subscribers ----------------------------------------------------------------------------------------------------
 
   /// Adds a subscriber, which does not follow yet.
   void add(ConnId conn, ChannelLog& log);
   void remove(ConnId conn, ChannelLog& log);
+  /// The subscriber gets gaps in place of strokes that arrive with or after their removal.
+  void withhold_removed(ConnId conn, ChannelLog& log);
   /// The subscriber has got all visible strokes.
   void follow(ConnId conn, ChannelLog& log);
   void stop_following(ConnId conn, ChannelLog& log);
@@ -87,6 +88,7 @@ class FanOut {
   struct Audience : ChannelState {
     std::vector<ConnId> following;
     std::vector<ConnId> others;
+    std::vector<ConnId> viewers;           ///< of both lists: see withhold_removed()
     Recipients recipients;                 ///< `following` as the last effect had it; null once it has changed
     Strokes kept;                          ///< for flush()
     std::unique_ptr<PlainAudience> plain;  ///< null: none follows
@@ -102,11 +104,11 @@ class FanOut {
   /// Counts the bytes for each subscriber that follows. Returns those whose connections cannot take them.
   std::vector<ConnId> count_for_following(const Audience& audience, const DeliverStrokes& part,
                                           const DeliverPlain& plain);
-  void send_to_following(Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain);
+  void send_to_following(const ChannelLog& log, Audience& audience, DeliverStrokes&& part, DeliverPlain&& plain);
+  void send_to_viewers(const ChannelLog& log, const Audience& audience, DeliverStrokes& part);
 
   Turn& turn_;
   Connections& connections_;
-  const RemovalIndex& removals_;
   const ChannelStates<Audience> audiences_;
   std::vector<ChannelRef> channels_;  ///< with strokes to send in this turn
   std::uint64_t sent_ = 0;

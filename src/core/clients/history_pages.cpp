@@ -19,8 +19,6 @@ constexpr std::size_t kPageReadsMax = 2;
 constexpr std::size_t kFillingsMax = 8;
 /// Bounds the memory of waiting pages: one with a cursor of 5,000 origins may wait behind 100 others.
 constexpr std::size_t kWaitingOriginsMax = 500'000;
-/// After that, a page with too few of the newest strokes is sent as incomplete.
-constexpr unsigned kSearchRepetitionsMax = 4;
 /// In a page's cursor: this page, or one before it, lacks the answer of some node. So the reader's last page can say that the
 /// history is not complete. No origin has this name.
 const Origin kLacksAnswers = "~lacks";
@@ -30,12 +28,15 @@ void remove(Nodes& nodes, NodeIx node) {
   nodes.erase(std::remove(nodes.begin(), nodes.end(), node), nodes.end());
 }
 
-/// The store may be ahead of its reports, and only the report tells whether a stroke is a duplicate.
-Strokes reported_part(const ChannelLog& log, Strokes strokes) {
-  const Cursor committed = log.committed();
-  const auto is_ahead = [&committed](const StrokePtr& stroke) { return stroke->seq > committed.at(stroke->origin); };
+Strokes up_to(const Cursor& heads, Strokes strokes) {
+  const auto is_ahead = [&heads](const StrokePtr& stroke) { return first_seq(*stroke) > heads.at(stroke->origin); };
   strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_ahead), strokes.end());
   return strokes;
+}
+
+SendError damage_error(ConnId conn) {
+  return {conn, std::nullopt, ErrorCode::unavailable,
+          "a stroke that this page needs is damaged at this node, and waits for its repair", 500};
 }
 
 }  // namespace
@@ -48,16 +49,16 @@ void HistoryPages::request(HistoryRequest request) {
     return;
   }
   ChannelLog& log = logs_.at(request.channel);
+  if (!log.is_drawing()) request.may_see_removed = true;
+  if (!request.may_see_removed || log.view.has_no_history) request.removed = false;
   if (request.stored_only) return read(PendingPage{&log, std::move(request), 0, 0, false});
-  if (request.is_plain) log.duplicate_search.is_wanted = true;
+  if (request.is_plain) log.view.search.is_wanted = true;
   const CatchUp::Round round = catch_up_.request_round(log);
   start(PendingPage{&log, std::move(request), round, turn_.ms() + kAnswerMs, false});
 }
 
 /// A page is read from the store: strokes that were pulled count once they are committed.
 bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
-  // During the search, the rounds of later readers may have found strokes that this page does not need.
-  if (page.newest.was_complete) return orphans_.may_complete(log, {});
   if (!catch_up_.complete(log, page.round)) return false;
   const Cursor& heads = catch_up_.complete_heads(log);
   return log.committed().covers(heads) && orphans_.may_complete(log, heads);
@@ -67,9 +68,10 @@ bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
 /// node may have missed.
 bool HistoryPages::waits(const PendingPage& page) const {
   ChannelLog& log = *page.log;
-  if (log.withheld.is_searching || !orphans_.may_serve(log)) return true;
-  // The newest strokes of a long history that is still arriving would be followed by all the others.
-  const bool needs_rest = page.request.start.kind == StartAt::Kind::last && catch_up_.is_fetching(log);
+  if (!orphans_.may_serve(log)) return true;
+  // The newest strokes of a long history that is still arriving would be followed by all the others. Removals may be among them.
+  const bool needs_rest =
+      (page.request.start.kind == StartAt::Kind::last || !page.request.may_see_removed) && catch_up_.is_fetching(log);
   if (turn_.ms() >= page.until_ms && !needs_rest) return false;
   return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
@@ -82,67 +84,53 @@ void HistoryPages::start(PendingPage page) {
   }
 }
 
+bool HistoryPages::refuses_viewer(const ChannelLog& log, const HistoryRequest& request) {
+  if (request.may_see_removed || !log.view.search.is_damaged) return false;
+  turn_.emit(damage_error(request.conn));
+  return true;
+}
+
 void HistoryPages::find_newest(PendingPage page) {
-  if (page.newest.repetitions == 0) page.newest.asked = page.request.start.last;
-  page.newest.was_complete = is_complete(*page.log, page);
+  page.complete = is_complete(*page.log, page);
   // Requests over HTTP have no connection in the core, so those for one drawing share a place in the queue.
-  NewestStarts::Request request{page.log, page.request.start.last, page.log->hash, true, {}};
-  request.then = [this, page = std::move(page)](NewestStrokes::Start&& found) mutable {
+  PaintedSearch::Request request{
+      page.log, PaintedSearch::For::start, page.request.start.last, std::nullopt, page.log->hash, {}};
+  request.then = [this, page = std::move(page)](PaintedSearch::Found&& found) mutable {
     --searches_;
     const bool is_by_time = page.request.removed && found.ts;
-    const bool is_whole = found.cursor.empty();
-    page.newest.count = found.has_enough && !is_whole && !is_by_time ? page.newest.asked : 0;
-    page.newest.ts = found.ts.value_or(0);
-    if (!page.request.removed) page.newest.before = std::move(found.before);
-    page.newest.is_premature = !page.newest.was_complete && !is_whole;
+    if (!page.request.removed) page.before = std::move(found.before);
+    if (!found.start.empty()) {
+      if (!is_by_time) page.at = found.count.at;
+      page.count = is_by_time ? Count{found.count.at} : std::move(found.count);
+    }
     page.request.start = is_by_time ? StartAt{StartAt::Kind::since, {}, *found.ts}
-                                    : StartAt{StartAt::Kind::cursor, std::move(found.cursor)};
+                                    : StartAt{StartAt::Kind::cursor, std::move(found.start)};
     read(std::move(page));
   };
   ++searches_;
-  newest_.find(std::move(request));
+  painted_.find(std::move(request));
 }
 
 void HistoryPages::find_painted(PendingPage page) {
   const HistoryRequest& asked = page.request;
-  PaintedSearch::Request request{page.log, asked.start.last, asked.before, page.log->hash, true, {}};
+  PaintedSearch::Request request{
+      page.log, PaintedSearch::For::plain_page, asked.start.last, asked.before, page.log->hash, {}};
   request.then = [this, asked, complete = is_complete(*page.log, page)](PaintedSearch::Found&& found) {
     --searches_;
-    if (found.end == PaintedSearch::Found::End::unreadable) {
-      return turn_.emit(SendError{asked.conn, std::nullopt, ErrorCode::unavailable,
-                                  "a stroke of this page is damaged at this node, and waits for its repair", 500});
-    }
-    // A stroke may have been removed permanently during the search.
-    const Withheld& withheld = logs_.at(asked.channel).withheld;
-    const auto is_withheld = [&withheld](const StrokePtr& stroke) { return withheld.for_client(stroke) != stroke; };
-    found.strokes.erase(std::remove_if(found.strokes.begin(), found.strokes.end(), is_withheld), found.strokes.end());
-    answer({asked.conn, asked.channel, std::move(found.strokes), std::move(found.heads), false, complete,
+    const ChannelLog& log = logs_.at(asked.channel);
+    if (found.is_unreadable) return turn_.emit(damage_error(asked.conn));
+    if (refuses_viewer(log, asked)) return;
+    answer({asked.conn, asked.channel, std::move(found.strokes), std::move(found.count.at.heads), false, complete,
             std::move(found.before), !asked.before});
   };
   ++searches_;
   painted_.find(std::move(request));
 }
 
-std::size_t HistoryPages::shortfall(const PendingPage& asked, const HistoryPage& page) {
-  if (asked.newest.count == 0 || page.more || !page.complete) return 0;
-  Strokes entries = page.strokes;
-  for (StrokePtr& entry : entries)
-    entry = asked.log->withheld.for_client(entry);
-  return asked.newest.count - std::min<std::size_t>(asked.newest.count, count_painted(entries, asked.newest.ts));
-}
-
-/// The first repetition is exact. Later ones look for spare strokes, because somebody keeps erasing.
-void HistoryPages::repeat_search(PendingPage page, std::size_t shortfall) {
-  const auto spare = static_cast<std::uint32_t>(2 * shortfall * page.newest.repetitions++);
-  page.request.start = {StartAt::Kind::last, {}, 0, page.newest.asked + spare};
-  find_newest(std::move(page));
-}
-
 void HistoryPages::read(PendingPage page) {
-  if (page.log->withheld.has_no_history) page.request.removed = false;
   if (page.request.is_plain) return find_painted(std::move(page));
   if (page.request.start.kind == StartAt::Kind::last) return find_newest(std::move(page));
-  page.complete = !page.request.stored_only && is_complete(*page.log, page);
+  if (!page.count) page.complete = !page.request.stored_only && is_complete(*page.log, page);
   if (auto refusal = cursors_.check(*page.log, page.request.start.cursor, page.complete)) {
     refusal->conn = page.request.conn;
     return turn_.emit(std::move(*refusal));
@@ -156,7 +144,8 @@ void HistoryPages::read(PendingPage page) {
     (removed ? removed_queue_ : queue_).push_back(std::move(page));
     return;
   }
-  page.search_version = page.log->duplicate_search.version;
+  if (!page.count && !page.request.may_see_removed) page.at = page.log->view.snapshot(*page.log);
+  page.view_version = page.log->view.version();
   Read read;
   read.channel = page.request.channel;
   if (page.request.start.kind == StartAt::Kind::since) {
@@ -189,27 +178,28 @@ void HistoryPages::on_read(const PendingPage& asked, const ReadDone& done) {
   --reads_;
   if (asked.request.removed) --removed_reads_;
   ChannelLog& log = *asked.log;
-  if (!orphans_.may_serve(log) || asked.search_version != log.duplicate_search.version) {
+  if (!orphans_.may_serve(log) || asked.view_version != log.view.version()) {
     waiting_.push_back(asked);
     return read_next();
   }
+  if (refuses_viewer(log, asked.request)) return read_next();
   HistoryPage page;
   page.conn = asked.request.conn;
   page.channel = asked.request.channel;
-  page.strokes = log.may_have_orphans() ? reported_part(log, done.strokes) : done.strokes;
+  page.strokes = done.strokes;
+  // The store may be ahead of its reports, and only the report tells whether a stroke is a duplicate.
+  if (asked.at || log.may_have_orphans())
+    page.strokes = up_to(asked.at ? asked.at->heads : log.committed(), std::move(page.strokes));
+  if (asked.at) {
+    for (StrokePtr& stroke : page.strokes)
+      stroke = log.view.for_reader(stroke, asked.request.may_see_removed, &*asked.at);
+  }
   page.cursor = done.after;
   page.cursor.set_label(asked.request.start.cursor.label());
   page.more = done.more;
-  page.before = asked.newest.before;
+  page.before = asked.before;
   page.complete = done.damaged.empty() && asked.complete;
-  if (const std::size_t lacking = shortfall(asked, page);
-      page.complete && (lacking != 0 || asked.newest.is_premature)) {
-    if (asked.newest.repetitions < kSearchRepetitionsMax) {
-      repeat_search(asked, lacking);
-      return read_next();
-    }
-    page.complete = false;
-  }
+  if (asked.count && !(asked.count->holds(log, page.strokes) && orphans_.may_complete(log, {}))) page.complete = false;
   if (asked.request.removed) {
     fill(std::move(page), done);
   } else {
@@ -226,7 +216,7 @@ void HistoryPages::answer(HistoryPage page) {
     return;
   }
   for (StrokePtr& stroke : page.strokes)
-    stroke = log.withheld.for_client(stroke);
+    stroke = log.view.for_reader(stroke, true);
   page.complete = page.complete && !page.more;
   // An empty cursor fits every channel, and tells programs that nobody has drawn on this one.
   page.cursor = page.cursor.empty() ? Cursor() : labelled(log, std::move(page.cursor));

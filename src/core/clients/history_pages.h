@@ -7,11 +7,12 @@
 //                                                                       +-------------> filling --------------------+
 //                                                                           all peers have answered, or kAnswerMs have passed
 //
-// A request for the newest strokes gets its start from NewestStarts before the read. With removed strokes it starts at the time of the
-// oldest of them, so that it has all that was drawn or removed since. The drawing can change between the search and the read, so a page
-// that would be complete is counted again, and the search is repeated if it falls short.
+// A request for the newest strokes gets its start from a PaintedSearch, and its page ends at the heads of that search. With removed
+// strokes it starts at the time of the oldest of them, so that it has all that was drawn or removed since. A plain page, such as one that
+// scrolls back, is the result of the search, and needs no further read.
 //
-// A plain page, such as one that scrolls back, is the result of a PaintedSearch, and needs no further read.
+// A reader that may not see removed strokes gets the drawing of one moment, too. Otherwise a shape that is moved during the read would
+// be missing: its old version is withheld, and the page lacks the new one.
 //
 // Filling: this node's store has put the removed strokes of its own history in place of gaps. For the gaps that are left, the other
 // holders of the channel are asked: this node may have come later, or have lost its disk.
@@ -25,7 +26,6 @@
 #include <vector>
 
 #include "core/clients/cursor_checks.h"
-#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/clients/painted_search.h"
 #include "core/log/basics.h"
@@ -39,13 +39,12 @@ namespace inkmesh::core {
 class HistoryPages : Basics {
  public:
   /// `pages_max`: requests that wait for their answer. More are refused.
-  HistoryPages(const Basics& basics, CatchUp& catch_up, CursorChecks& cursors, Orphans& orphans, NewestStarts& newest,
-               PaintedSearch& painted, std::size_t pages_max)
+  HistoryPages(const Basics& basics, CatchUp& catch_up, CursorChecks& cursors, Orphans& orphans, PaintedSearch& painted,
+               std::size_t pages_max)
       : Basics(basics),
         catch_up_(catch_up),
         cursors_(cursors),
         orphans_(orphans),
-        newest_(newest),
         painted_(painted),
         pages_max_(pages_max) {}
 
@@ -62,25 +61,16 @@ class HistoryPages : Basics {
   }
 
  private:
-  /// The search that has found a page's start.
-  struct NewestSearch {
-    /// The strokes that the page must paint. 0: the drawing has fewer, or the page need not be counted.
-    std::uint32_t count = 0;
-    std::uint32_t asked = 0;    ///< the request's `last`
-    TimeUs ts = 0;              ///< of the start
-    bool was_complete = false;  ///< the history, when the search began
-    bool is_premature = false;  ///< it was not, and the start skips strokes
-    unsigned repetitions = 0;
-    std::optional<PaintingPlace> before = {};  ///< see HistoryPage
-  };
   struct PendingPage {
     ChannelRef log;
     HistoryRequest request;
     CatchUp::Round round = 0;
     MonotonicMs until_ms = 0;
-    bool complete = false;             ///< everything was committed when the read began
-    std::uint32_t search_version = 0;  ///< DuplicateSearch::version at that time
-    NewestSearch newest = {};
+    bool complete = false;  ///< everything was committed when the read began, or the search if there is a `count`
+    std::uint32_t view_version = 0;            ///< View::version() when the read began
+    std::optional<Count> count = {};           ///< of the search that has found its start
+    std::optional<PaintingPlace> before = {};  ///< see HistoryPage
+    std::optional<ViewSnapshot> at = {};       ///< nothing: the page has whatever the store has
   };
   using Place = std::pair<Origin, Seq>;
   struct Filling {
@@ -101,9 +91,8 @@ class HistoryPages : Basics {
   void start(PendingPage page);
   void find_newest(PendingPage page);
   void find_painted(PendingPage page);
-  /// The number of strokes that the page lacks for `last`.
-  static std::size_t shortfall(const PendingPage& asked, const HistoryPage& page);
-  void repeat_search(PendingPage page, std::size_t shortfall);
+  /// Returns true if it has answered with an error, because a damaged record may be a removal.
+  bool refuses_viewer(const ChannelLog& log, const HistoryRequest& request);
   void read(PendingPage page);
   void on_read(const PendingPage& asked, const ReadDone& done);
   void read_next();
@@ -114,11 +103,10 @@ class HistoryPages : Basics {
   CatchUp& catch_up_;
   CursorChecks& cursors_;
   Orphans& orphans_;
-  NewestStarts& newest_;
   PaintedSearch& painted_;
   const std::size_t pages_max_;
   std::vector<PendingPage> waiting_;       ///< for their channel to be complete
-  std::size_t searches_ = 0;               ///< at NewestStarts and PaintedSearch
+  std::size_t searches_ = 0;               ///< at PaintedSearch
   std::size_t reads_ = 0;                  ///< open at the store
   std::deque<PendingPage> queue_;          ///< for a read
   std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes

@@ -4,6 +4,7 @@
 #include <map>
 #include <string_view>
 
+#include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "model/shapes.h"
 #include "model/unproven_removals.h"
@@ -39,17 +40,17 @@ void note_unproven(ChannelLog& log, const RangeSet& removes) {
     const auto listed = by_epoch.find(epoch_of(origin));
     if (listed == by_epoch.end() || listed->second.first > origin_log.committed()) continue;
     const StrokePtr first = origin_log.recent(listed->second.first);
-    if (first == nullptr || earliest_time(*first) <= listed->second.second) log.suspect_duplicates();
+    if (first == nullptr || earliest_time(*first) <= listed->second.second) log.suspect_view();
   }
 }
 
 /// A committed stroke needs a search if it is a version of a finished shape, or finishes a shape that may have further versions.
 void note_shapes(ChannelLog& log, const Stroke& stroke) {
-  DuplicateSearch& state = log.duplicate_search;
+  ViewSearch& state = log.view.search;
   state.has_versions = state.has_versions || replacement_mark_of(stroke) != nullptr;
   const bool finishes = stroke.removes != nullptr && !finished_in(*stroke.removes).empty();
   if (finishes) log.upkeep.has_duplicates = true;
-  if ((finishes && state.has_versions) || log.withheld.is_of_finished_shape(stroke)) log.suspect_duplicates();
+  if ((finishes && state.has_versions) || log.view.permanent.is_of_finished_shape(stroke)) log.suspect_view();
 }
 
 }  // namespace
@@ -58,7 +59,7 @@ void note_shapes(ChannelLog& log, const Stroke& stroke) {
 
 bool Orphans::may_serve(ChannelLog& log) {
   search_if_stale(log);
-  if (!log.duplicate_search.is_running) return true;
+  if (!log.view.search.is_running) return true;
   awaited_.emplace(&log);
   return false;
 }
@@ -66,7 +67,7 @@ bool Orphans::may_serve(ChannelLog& log) {
 bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
   if (!log.watches_duplicates()) return true;
   // The store finds a repeated op when it commits the stroke.
-  if (may_serve(log) && log.committed().covers(heads) && log.withheld.duplicates.orphans().empty()) return true;
+  if (may_serve(log) && log.committed().covers(heads) && log.view.duplicates.orphans().empty()) return true;
   awaited_.emplace(&log);
   return false;
 }
@@ -87,7 +88,7 @@ void Orphans::notify(ChannelLog& log) {
 
 void Orphans::tick() {
   for (const ChannelRef& log : std::exchange(awaited_, {})) {
-    if (turn_.ms() >= log->duplicate_search.remove_again_ms) remove(*log);
+    if (turn_.ms() >= log->view.search.remove_again_ms) remove(*log);
     progressed_.push_back(log);
   }
 }
@@ -96,44 +97,43 @@ void Orphans::tick() {
 
 void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates) {
   for (const Channel& channel : duplicates)
-    logs_.at(channel).suspect_duplicates();
+    logs_.at(channel).suspect_view();
   std::set<ChannelRef> changed;
   for (const ChannelLogs::Appended& appended : strokes) {
     ChannelLog& log = *appended.log;
     if (!log.watches_duplicates()) continue;
-    DuplicateSearch& state = log.duplicate_search;
+    ViewSearch& state = log.view.search;
     const TimeUs ts = earliest_time(*appended.stroke);
-    if (ts <= log.withheld.duplicates.open().until()) log.suspect_duplicates();
+    if (ts <= log.view.duplicates.open().until()) log.suspect_view();
     if (state.is_running) state.oldest_meanwhile = std::min(state.oldest_meanwhile, ts);
     note_shapes(log, *appended.stroke);
     if (const auto removes = credible_removes(*appended.stroke)) {
       note_unproven(log, *removes);
       if (state.is_running) state.removed_meanwhile.push_back(removes);
-      if (log.withheld.duplicates.apply(*removes)) changed.emplace(&log);
-      if (log.withheld.duplicates.is_partial()) log.suspect_duplicates();
+      if (log.view.duplicates.apply(*removes)) changed.emplace(&log);
+      if (log.view.duplicates.is_partial()) log.suspect_view();
       // Both copies may have been removed long ago, so that only the history has them.
-      if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged))
-        log.suspect_duplicates();
+      if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged)) log.suspect_view();
     }
     search_if_stale(log);
     notify(log);
   }
   for (const ChannelRef& log : changed) {
-    ++log->duplicate_search.version;
+    ++log->view.search.version;
     remove(*log);
   }
 }
 
 void Orphans::remove(ChannelLog& log) {
-  if (log.withheld.duplicates.orphans().empty() || log.duplicate_search.is_running) return;
-  log.duplicate_search.remove_again_ms = turn_.ms() + kRemoveAgainMs;
-  if (publisher_.takes_removals()) publisher_.publish_removal(log, log.withheld.duplicates.next_removal());
+  if (log.view.duplicates.orphans().empty() || log.view.search.is_running) return;
+  log.view.search.remove_again_ms = turn_.ms() + kRemoveAgainMs;
+  if (publisher_.takes_removals()) publisher_.publish_removal(log, log.view.duplicates.next_removal());
 }
 
 // ---- the search -----------------------------------------------------------------------------------------------------
 
 void Orphans::search_if_stale(ChannelLog& log) {
-  DuplicateSearch& state = log.duplicate_search;
+  ViewSearch& state = log.view.search;
   if (!state.is_stale || state.is_running || !log.watches_duplicates()) return;
   state.is_running = true;
   state.has_versions = false;
@@ -151,7 +151,7 @@ void Orphans::start_searches() {
 
 void Orphans::read(const std::shared_ptr<Search>& search, Read::Removed part) {
   const bool of_log = part == Read::Removed::none;
-  if (of_log) search->log->duplicate_search.is_stale = false;
+  if (of_log) search->log->view.search.is_stale = false;
   const Cursor& after = of_log ? search->in_log : search->in_history;
   store_.send(Read{0, search->log->name, after, kDuplicateReadBytes, kDuplicateReadStrokes, {}, {}, part},
               [this, search, part](const ReadDone& done) { on_read(search, part, done); });
@@ -159,18 +159,22 @@ void Orphans::read(const std::shared_ptr<Search>& search, Read::Removed part) {
 
 void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part, const ReadDone& done) {
   const bool of_log = part == Read::Removed::none;
-  DuplicateSearch& state = search->log->duplicate_search;
+  ViewSearch& state = search->log->view.search;
   for (const StrokePtr& entry : done.strokes) {
     search->finder.add(*entry);
     (of_log ? search->in_log : search->in_history).raise(entry->origin, entry->seq);
+    if (of_log && entry->gap != nullptr && !is_lost(*entry))
+      search->gaps.add(entry->origin, {entry->gap->first, entry->seq});
     if (entry->removes == nullptr) continue;
+    if (of_log) search->removed.add(*entry);
     search->removals.raise(entry->origin, entry->seq);
     // A version that was committed during this read has not been checked against these marks.
-    if (search->log->withheld.add_finished(*entry->removes)) state.is_stale = true;
+    if (search->log->view.permanent.add_finished(*entry->removes)) state.is_stale = true;
   }
   for (const auto& removes : std::exchange(state.removed_meanwhile, {}))
     search->finder.add_removes(*removes);
-  search->is_damaged = search->is_damaged || !done.damaged.empty();
+  // Each read of the log meets a damaged record again, until its repair.
+  if (of_log) search->is_damaged = !done.damaged.empty();
   if (done.more) return read(search, part);
   const RangeSet& removed = search->finder.removed();
   state.has_history =
@@ -189,12 +193,15 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
 
 void Orphans::finish(Search& search) {
   ChannelLog& log = *search.log;
-  log.duplicate_search.is_running = false;
-  const Duplicates& found = log.withheld.duplicates = search.finder.finish();
-  log.duplicate_search.has_versions = log.duplicate_search.has_versions || search.finder.has_later_versions();
-  log.withheld.lacks_finished = false;
+  log.view.search.is_running = false;
+  log.view.search.is_damaged = search.is_damaged && log.last_removal_ts() != 0;
+  ++log.view.search.version;
+  log.view.on_searched(log, std::move(search.removed), search.gaps);
+  const Duplicates& found = log.view.duplicates = search.finder.finish();
+  log.view.search.has_versions = log.view.search.has_versions || search.finder.has_later_versions();
+  log.view.permanent.lacks_finished = false;
   log.upkeep.has_duplicates =
-      search.is_damaged || !found.empty() || found.open().until() != 0 || !log.withheld.finished().empty();
+      search.is_damaged || !found.empty() || found.open().until() != 0 || !log.view.permanent.finished().empty();
   remove(log);
   notify(log);
   --searches_;

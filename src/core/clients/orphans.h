@@ -1,7 +1,9 @@
-// Removes orphans: duplicates of a removed stroke that no removal names (model/duplicates.h). Readers cannot do that themselves,
+// Fills stale views (core/log/view.h) with one search of the log, and removes the orphans that it finds.
+//
+// Orphans are duplicates of a removed stroke that no removal names (model/duplicates.h). Readers cannot do that themselves,
 // because a gap does not tell them its ops. Strokes that a removal lists only as unproven are orphans too (model/unproven_removals.h).
 //
-// The rule: a node serves a drawing with removals only while it knows the drawing's duplicates. It serves orphans as gaps, publishes
+// The rule: a node serves a drawing with removals only while its view is not stale. It serves orphans as gaps, publishes
 // their removal, and calls no answer complete before that removal is committed. The removal is an ordinary stroke, so it also reaches
 // readers that already have the orphan.
 //
@@ -12,9 +14,9 @@
 //
 // Only a search may clear Upkeep::has_duplicates of a drawing with several origins. So a new index, a backup and the index of 0.3.0 have
 // it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, at a permanent removal, and
-// while an unproven removal waits for its strokes.
+// while a removal waits for its strokes.
 //
-// Readers that get no duplicates use the same search, also in a drawing without removals: see DuplicateSearch::is_wanted.
+// Readers that get no duplicates use the same search, also in a drawing without removals: see ViewSearch::is_wanted.
 #pragma once
 
 #include <cstddef>
@@ -56,6 +58,8 @@ class Orphans : Basics {
     Cursor in_log = {};  ///< read up to here
     Cursor in_history = {};
     Cursor removals = {};  ///< the last removal of each origin that was read
+    RemovedSet removed = {};
+    RangeSet gaps = {};
     bool is_damaged = false;
   };
 

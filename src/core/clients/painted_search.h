@@ -1,7 +1,8 @@
-// Finds the N strokes that a client paints before a place: a page that scrolls back, or the start of a plain stream with `last`.
+// Finds the N strokes that a client paints before a place: the start of a reader with `last`, or a page that scrolls back.
 //
-// It walks backwards from that place, so its cost does not depend on what lies before or after. A limited number of searches have begun
-// at a time, and only a few of them read. The rest wait in a fair queue.
+// It walks backwards through a snapshot of the channel's view, and skips what is removed without reading it. So its cost does not depend
+// on what lies before or after, and it never starts over. A limited number of searches have begun at a time, and only a few of them read.
+// The rest wait in a fair queue.
 #pragma once
 
 #include <cstddef>
@@ -9,44 +10,58 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "base/fair_queue.h"
 #include "core/clients/orphans.h"
-#include "core/clients/removal_index.h"
+#include "core/clients/version_scans.h"
 #include "core/clients/walk_reads.h"
 #include "core/log/basics.h"
 #include "inkmesh/painting_place.h"
 
 namespace inkmesh::core {
 
+/// What a search has counted. A reader that gets the entries up to these heads paints the newest N strokes.
+struct Count {
+  ViewSnapshot at;
+  RangeSet strokes = {};
+
+  /// False if a counted stroke has become one of these gaps, or the orphans have changed.
+  bool holds(const ChannelLog& log, const Strokes& entries) const;
+};
+
 class PaintedSearch : Basics {
  public:
+  enum class For {
+    start,  ///< of a reader that applies the rules of painting. Copies and versions count once, at the newest of them
+    plain_start,  ///< of a plain stream
+    plain_page,   ///< it returns the strokes, within the limits of a page
+  };
   struct Found {
-    enum class End {
-      exact,       ///< it has N strokes, all that are left, or all that fit into a page
-      exhausted,   ///< it has given up behind tens of thousands of removed strokes
-      unreadable,  ///< it has met a damaged record
-    } end = End::exact;
-    Strokes strokes = {};       ///< with Request::is_page; the oldest first
+    /// It has met a damaged record, and all else is empty. Nobody knows what that record is, so a reader starts at the first stroke.
+    bool is_unreadable = false;
+    Strokes strokes = {};       ///< of a page; the oldest first
     PaintingPlace before = {};  ///< where the next search continues. The start: nothing older is painted
-    Cursor start = {};          ///< a reader with this cursor gets the strokes that were found
-    Cursor heads = {};          ///< the log that was searched
+    Cursor start = {};  ///< a reader with this cursor gets the strokes that were found, and the removals that it needs
+    std::optional<TimeUs> ts = {};  ///< of the oldest of those
+    Count count = {};
   };
   struct Request {
     ChannelRef log;
+    For purpose = For::start;
     std::size_t count = 0;
     std::optional<PaintingPlace> before;  ///< nothing: the newest strokes
     std::uint64_t share = 0;              ///< see ConnOpened
-    bool is_page = false;                 ///< it returns the strokes, within the limits of a page
     /// Runs once, and never during find().
     std::function<void(Found&&)> then;
   };
 
-  PaintedSearch(const Basics& basics, Orphans& orphans, RemovalIndex& removals)
-      : Basics(basics), orphans_(orphans), removals_(removals) {}
+  PaintedSearch(const Basics& basics, Orphans& orphans, VersionScans& versions)
+      : Basics(basics), orphans_(orphans), versions_(versions) {}
 
-  /// The caller has set DuplicateSearch::is_wanted, and waited for the channel's history. Returns a ticket for cancel().
+  /// The caller has waited for the channel's history, and set ViewSearch::is_wanted for a plain reader. Returns a ticket for cancel().
   Ticket find(Request&& request);
   void cancel(Ticket ticket);
 
@@ -58,12 +73,17 @@ class PaintedSearch : Basics {
     Search(Ticket given_ticket, Request given) : ticket(given_ticket), request(std::move(given)) {}
     const Ticket ticket;
     Request request;
+    Ticket last_append =
+        0;  ///< the walk begins when the store has answered it, so that it has what was visible at the request
     std::optional<OrderedWalk> walk;
     Found found;
-    std::size_t count = 0;          ///< of the strokes that it has found
-    std::size_t bytes = 0;          ///< the same
-    std::size_t unpainted = 0;      ///< entries that it has passed
-    TimeUs needed_ts = kNumberMax;  ///< it waits until the index of removals covers this time
+    std::size_t count = 0;                ///< of the strokes that it has found
+    std::size_t bytes = 0;                ///< the same
+    std::set<std::string> shapes;         ///< the same, with For::start
+    std::optional<PaintingPlace> needed;  ///< a removal that the walk must pass although it has enough strokes
+    TimeUs needed_ts = kNumberMax;        ///< it waits until the versions are known from this time on
+    MonotonicMs waited_ms = 0;            ///< for repairs
+    MonotonicMs read_ms = 0;              ///< when it may read again
     bool is_reading = false;
   };
 
@@ -73,12 +93,16 @@ class PaintedSearch : Basics {
   /// `then` runs unless the search is cancelled first.
   void ask_store(Search& search, Read read, std::function<void(Search&, const ReadDone&)> then);
   void on_window(Search& search, const WindowRead& read, const ReadDone& done);
-  bool is_painted(const Search& search, const Stroke& entry) const;
-  static bool is_full(const Search& search);
+  void on_unreadable(Search& search);
+  void count_plain(Search& search, const Strokes& entries);
+  void count_shapes(Search& search, const Strokes& entries);
+  static void drop_withheld(Search& search);
+  static bool pass(Search& search, const Stroke& entry);
+  static bool has_start(Search& search, const PaintingPlace& passed);
   void finish(Search& search);
 
   Orphans& orphans_;
-  RemovalIndex& removals_;
+  VersionScans& versions_;
   std::map<Ticket, Search> searches_;
   FairQueue waiting_;
   std::vector<Ticket> begun_;  ///< the one that has read longest ago is first

@@ -12,18 +12,18 @@ namespace {
 bool removes_others(const Stroke& entry) {
   if (entry.removes == nullptr) return false;
   const RangeSet::Entries& names = entry.removes->entries();
-  return std::any_of(names.begin(), names.end(), [](const auto& name) { return forgotten_epoch(name.first).empty(); });
+  return std::any_of(names.begin(), names.end(),
+                     [](const auto& name) { return key_of(name.first).kind != RemovalKey::Kind::permanent; });
 }
 
 }  // namespace
 
-void PlainEvents::pass(const ChannelLog& log, const RemovalIndex& removals, const StrokePtr& entry, Cursor& cursor,
-                       DeliverPlain& out) {
-  const bool is_repeated = log.withheld.duplicates.has_copy_in(*entry, cursor);
+void PlainEvents::pass(const ChannelLog& log, const StrokePtr& entry, Cursor& cursor, DeliverPlain& out) {
+  const bool is_repeated = log.view.duplicates.has_copy_in(*entry, cursor);
   id_.advance(log, *entry, cursor.at(entry->origin));
   move_past(cursor, {entry});
   if (is_repeated) return;
-  const bool is_painted = !entry->data.empty() && !removals.hides(log, *entry);
+  const bool is_painted = log.view.shows(*entry);
   const bool tells_removal = removes_others(*entry) && entry->seq > quiet_.at(entry->origin);
   if (!is_painted && !tells_removal) return;
   out.events.push_back({entry, is_painted, tells_removal, id_.id()});

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/clients/folded_cursor.h"
-#include "core/clients/removal_index.h"
 #include "core/log/channel.h"
 #include "inkmesh/effect.h"
 
@@ -18,8 +17,7 @@ class PlainEvents {
       : id_(log, cursor), quiet_(std::move(quiet)) {}
 
   /// Moves `cursor` past the entry, and adds the entry's event to `out` if it has one.
-  void pass(const ChannelLog& log, const RemovalIndex& removals, const StrokePtr& entry, Cursor& cursor,
-            DeliverPlain& out);
+  void pass(const ChannelLog& log, const StrokePtr& entry, Cursor& cursor, DeliverPlain& out);
 
  private:
   FoldedCursor id_;

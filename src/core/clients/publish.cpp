@@ -44,9 +44,9 @@ Stroke removal_of(const KnownOp& named, std::string user) {
 /// A version of a finished shape is not stored, unless it has a permanent removal of its own.
 bool is_late_version(const ChannelLog& log, const Publish& publish) {
   if (publish.replaces_expunged) return true;
-  if (log.withheld.finished().empty() || publish.data.empty() || publish.removes == nullptr) return false;
+  if (log.view.permanent.finished().empty() || publish.data.empty() || publish.removes == nullptr) return false;
   const std::string* const shape = replacement_mark_in(*publish.removes);
-  return shape != nullptr && is_finished(log.withheld.finished(), *shape) && !removes_for_good(*publish.removes);
+  return shape != nullptr && is_finished(log.view.permanent.finished(), *shape) && !removes_for_good(*publish.removes);
 }
 
 Refusal reused_op(const Publish& publish, const KnownOp& known) {

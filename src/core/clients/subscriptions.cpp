@@ -98,6 +98,18 @@ std::vector<ChannelLog*> Subscriptions::forbidden(ConnId conn, const Rights& rig
   return forbidden;
 }
 
+void Subscriptions::withhold_removed(ConnId conn, const Rights& rights) {
+  Client* const client = find(conn);
+  if (client == nullptr) return;
+  for (auto& [log, subscriber] : client->subscribers) {
+    if (rights.on(log->name) < Right::write) withhold_removed(*client, *log, subscriber);
+  }
+}
+
+void Subscriptions::withhold_removed(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (log.is_drawing() && std::exchange(subscriber.may_see_removed, false)) fan_out_.withhold_removed(client.conn, log);
+}
+
 std::optional<std::pair<ConnId, ChannelLog*>> Subscriptions::close_next() {
   for (; !closed_.empty(); closed_.pop_front()) {
     const ConnId conn = closed_.front();
@@ -168,9 +180,10 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   subscriber.generation = ++last_generation_;
   subscriber.since_ms = turn_.ms();
   fan_out_.add(event.conn, log);
+  if (!event.may_see_removed) withhold_removed(client, log, subscriber);
   if (is_plain(event.conn)) {
     ++log.plain_subscribers;
-    log.duplicate_search.is_wanted = true;
+    log.view.search.is_wanted = true;
   }
   ++figures_.subscriptions;
   answer_by_.push_back({turn_.ms() + kAnswerMs, {event.conn, &log}});
@@ -243,12 +256,8 @@ bool Subscriptions::subscribed(ConnId conn, const ChannelLog& log) const {
 void Subscriptions::remove(Client& client, ChannelLog& log) {
   Subscriber& subscriber = client.subscribers.at(&log);
   set_paused(client, subscriber, false);
-  if (is_plain(client.conn)) {
-    --log.plain_subscribers;
-    if (subscriber.search != 0) painted_.cancel(subscriber.search);
-  } else if (subscriber.search != 0) {
-    newest_.cancel(subscriber.search);
-  }
+  if (is_plain(client.conn)) --log.plain_subscribers;
+  if (subscriber.search != 0) painted_.cancel(subscriber.search);
   forget_cursor(client, subscriber);
   connections_.remove_subscription(client.connection);
   if (subscriber.awaiting) {
@@ -346,12 +355,17 @@ void Subscriptions::serve(Client& client, ChannelLog& log, Subscriber& subscribe
 
 /// Sends the next strokes past the subscriber's cursor, or reads them from the store first.
 void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscriber) {
-  if (log.withheld.is_searching) return read_again_.push_back({turn_.ms(), {client.conn, &log}});
   if (!orphans_.may_serve(log)) return await_complete(client, log, subscriber);
+  if (!subscriber.may_see_removed && log.view.search.is_damaged)
+    return read_again_.push_back({turn_.ms() + kReadDamagedMs, {client.conn, &log}});
   // Peers send erased strokes before their removals, and this node's copy may be old.
-  if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
+  const bool needs_history = is_plain(client.conn) || !subscriber.may_see_removed || log.view.has_no_history;
+  if (needs_history && !subscriber.has_waited && subscriber.mode != Mode::live &&
+      waits_for_history(client, log, subscriber))
+    return;
+  subscriber.has_waited = true;
   if (subscriber.is_unchecked && !check_cursor(client, log, subscriber)) return;
-  if (is_plain(client.conn) && !prepare_plain(client, log, subscriber)) return;
+  if (is_plain(client.conn) && !orphans_.has_checked_visible(log)) return await_complete(client, log, subscriber);
   if (!subscriber.cursor && subscriber.mode == Mode::last) return find_newest(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
   if (!subscriber.cursor && subscriber.since) {
@@ -374,9 +388,8 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   }
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
-  if (log.withheld.lacks_stored) return request_read(client, log, subscriber);
+  if (log.view.permanent.lacks_stored) return request_read(client, log, subscriber);
   if (is_plain(client.conn)) return replay_plain(client, log, subscriber);
-  if (subscriber.newest) subscriber.newest->check_duplicates(log);
   // This fits, but for a single larger stroke.
   const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
   Strokes strokes;
@@ -387,7 +400,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
       StrokePtr stroke = origin_log.recent(seq);
       if (stroke == nullptr) return request_read(client, log, subscriber);
       seq = stroke->seq;
-      stroke = log.withheld.for_client(stroke);
+      stroke = log.view.for_reader(stroke, subscriber.may_see_removed);
       if (bytes > sent_bytes) {
         send(client, log, subscriber, std::move(strokes), bytes);
         return queue(client, log, subscriber);
@@ -396,12 +409,8 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
       strokes.push_back(std::move(stroke));
     }
   }
-  if (!strokes.empty()) {
-    send(client, log, subscriber, std::move(strokes), bytes);
-    // That may have moved its end.
-    if (subscriber.newest) return queue(client, log, subscriber);
-  }
-  if (subscriber.newest) return end_newest(client, log, subscriber);
+  if (!strokes.empty()) send(client, log, subscriber, std::move(strokes), bytes);
+  if (subscriber.count) return end_newest(client, log, subscriber);
   end_replay(client, log, subscriber);
 }
 
@@ -415,7 +424,7 @@ void Subscriptions::end_replay(const Client& client, ChannelLog& log, Subscriber
 
 Seq Subscriptions::replay_end(const Subscriber& subscriber, const OriginLog& origin_log) {
   const Seq visible = origin_log.visible();
-  return subscriber.newest ? std::min(visible, subscriber.newest->end().at(origin_log.origin())) : visible;
+  return subscriber.count ? std::min(visible, subscriber.count->at.heads.at(origin_log.origin())) : visible;
 }
 
 bool Subscriptions::waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber) {
@@ -429,16 +438,20 @@ bool Subscriptions::waits_for_history(const Client& client, ChannelLog& log, Sub
 void Subscriptions::find_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (waits_for_history(client, log, subscriber)) return;
   subscriber.reading = true;
-  const NewestReplay::Basis basis{has_history(log, subscriber), logs_.generation(), log.duplicate_search.version};
+  subscriber.is_exact = has_history(log, subscriber);
   // remove() cancels the search, so the references stay valid.
-  const auto begin = [this, &client, &log, &subscriber, basis](NewestStrokes::Start&& start) {
+  const auto begin = [this, &client, &log, &subscriber](PaintedSearch::Found&& found) {
     subscriber.search = 0;
     subscriber.reading = false;
-    if (!start.cursor.empty()) subscriber.newest = std::make_unique<NewestReplay>(basis, start.heads);
-    begin_at(client, log, subscriber, std::move(start.cursor), std::move(start.before));
+    // A slow subscriber must not keep the snapshot in memory.
+    found.count.at.removed = nullptr;
+    if (!found.start.empty() && !is_plain(client.conn))
+      subscriber.count = std::make_unique<Count>(std::move(found.count));
+    begin_at(client, log, subscriber, std::move(found.start), std::move(found.before));
     queue(client, log, subscriber);
   };
-  subscriber.search = newest_.find({&log, subscriber.last, client.connection.share, false, begin});
+  const auto purpose = is_plain(client.conn) ? PaintedSearch::For::plain_start : PaintedSearch::For::start;
+  subscriber.search = painted_.find({&log, purpose, subscriber.last, std::nullopt, client.connection.share, begin});
 }
 
 /// True if the visible strokes are the complete history.
@@ -460,7 +473,7 @@ bool Subscriptions::awaits_history(ChannelLog& log, const Subscriber& subscriber
 
 void Subscriptions::send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes,
                          std::size_t bytes) {
-  if (subscriber.newest) subscriber.newest->on_sent(log, strokes);
+  if (subscriber.count && !subscriber.count->holds(log, strokes)) subscriber.is_exact = false;
   DeliverStrokes deliver{only(client.conn), std::move(strokes), bytes};
   if (is_stream(client.conn)) {
     deliver.cursor = std::make_shared<const Cursor>(labelled(log, *subscriber.cursor));
@@ -488,7 +501,7 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   } else {
     read.since = subscriber.since;
   }
-  if (subscriber.newest) {
+  if (subscriber.count) {
     // The later strokes of an origin that has reached its end could fill the whole page.
     for (const auto& [origin, origin_log] : log.origins) {
       if (read.after.at(origin) >= replay_end(subscriber, origin_log)) read.after.set(origin, kNumberMax);
@@ -510,7 +523,7 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   client.connection.reserved_bytes += read.limit_bytes;
   reads_waiting_.charge(client.reads, read.limit_bytes);
   ++reads_;
-  const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes, log.duplicate_search.version};
+  const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes, log.view.version()};
   store_.send(std::move(read), [this, asked, window](const ReadDone& done) { on_read(asked, window, done); });
 }
 
@@ -541,8 +554,8 @@ void Subscriptions::start_waiting_reads() {
 void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>& window, const ReadDone& done) {
   --reads_;
   ChannelLog& log = *asked.log;
-  const bool is_first_read = log.withheld.lacks_stored;
-  if (is_first_read) log.withheld.add_stored(log, done.forgotten);
+  const bool is_first_read = log.view.permanent.lacks_stored;
+  log.view.permanent.add_stored(log, done.forgotten);
   Client* const client = find(asked.conn);
   if (client == nullptr) return;
   std::size_t& reserved_bytes = client->connection.reserved_bytes;
@@ -551,8 +564,7 @@ void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>&
   Subscriber* const subscriber = find(*client, asked);
   if (subscriber == nullptr) return;
   subscriber->reading = false;
-  if (!orphans_.may_serve(log) || asked.search_version != log.duplicate_search.version)
-    return queue(*client, log, *subscriber);
+  if (!orphans_.may_serve(log) || asked.view_version != log.view.version()) return queue(*client, log, *subscriber);
   const bool begins = !subscriber->cursor;
   if (begins) begin_at(*client, log, *subscriber, done.after);
   if (window) return send_plain(*client, log, *subscriber, *window, done);
@@ -565,7 +577,7 @@ void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>&
     const OriginLog* origin_log = log.find(stroke->origin);
     if (origin_log == nullptr || stroke->seq > origin_log->visible()) continue;
     if (first_seq(*stroke) > replay_end(*subscriber, *origin_log)) continue;
-    strokes.push_back(log.withheld.for_client(stroke));
+    strokes.push_back(log.view.for_reader(stroke, subscriber->may_see_removed));
     bytes += stroke_bytes(*strokes.back());
   }
   if (strokes.empty() && !begins && !is_first_read) {
@@ -626,17 +638,12 @@ void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber&
 }
 
 void Subscriptions::end_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
-  const Cursor& end = subscriber.newest->end();
-  const bool is_exact = subscriber.newest->is_exact(logs_);
-  const bool complete = is_exact && subscriber.cursor->covers(end) && orphans_.may_complete(log, end);
-  if (is_exact && !complete) {
-    if (!std::exchange(subscriber.is_held, true)) extend_wait(client, log, subscriber);
-    if (turn_.ms() < subscriber.since_ms + kAnswerMs) return await_complete(client, log, subscriber);
-  }
+  const Count& count = *subscriber.count;
+  const bool complete = subscriber.is_exact && count.holds(log, {}) && orphans_.may_complete(log, count.at.heads);
   turn_.emit(SendLive{client.conn, log.name, *subscriber.cursor, complete});
   subscriber.told_live = true;
   subscriber.told_complete = complete;
-  subscriber.newest.reset();
+  subscriber.count.reset();
   queue(client, log, subscriber);
 }
 
@@ -646,7 +653,7 @@ void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subsc
   read_again_.push_back({turn_.ms() + kReadDamagedMs, {client.conn, &log}});
   if (subscriber.told_live || turn_.ms() < subscriber.since_ms + kAnswerMs) return;
   subscriber.told_live = true;
-  subscriber.newest.reset();
+  subscriber.count.reset();
   turn_.emit(SendLive{client.conn, log.name, told_cursor(client.conn, log, *subscriber.cursor), false});
 }
 
@@ -657,7 +664,7 @@ void Subscriptions::flush() {
     serve_awaiting(*log);
   for (const ChannelRef& log : orphans_.take_awaited())
     serve_awaiting(*log);
-  for (const ChannelRef& log : removals_.take_awaited())
+  for (const ChannelRef& log : versions_.take_awaited())
     serve_awaiting(*log);
   // Subscribers that are queued again wait for the next turn.
   for (std::size_t left = ready_count_; left > 0 && turn_bytes_ < kTurnBytes; --left) {

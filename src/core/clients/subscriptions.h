@@ -28,12 +28,10 @@
 #include "core/clients/connections.h"
 #include "core/clients/cursor_checks.h"
 #include "core/clients/fan_out.h"
-#include "core/clients/newest_replay.h"
-#include "core/clients/newest_starts.h"
 #include "core/clients/orphans.h"
 #include "core/clients/painted_search.h"
 #include "core/clients/plain_events.h"
-#include "core/clients/removal_index.h"
+#include "core/clients/version_scans.h"
 #include "core/clients/walk_reads.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
@@ -46,16 +44,14 @@ namespace inkmesh::core {
 class Subscriptions : Basics {
  public:
   Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up,
-                CursorChecks& cursors, Orphans& orphans, NewestStarts& newest, RemovalIndex& removals,
-                PaintedSearch& painted)
+                CursorChecks& cursors, Orphans& orphans, VersionScans& versions, PaintedSearch& painted)
       : Basics(basics),
         connections_(connections),
         fan_out_(fan_out),
         catch_up_(catch_up),
         cursors_(cursors),
         orphans_(orphans),
-        newest_(newest),
-        removals_(removals),
+        versions_(versions),
         painted_(painted) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
@@ -81,6 +77,8 @@ class Subscriptions : Basics {
   void on_credit(const SendCredit& event);
   /// The channels that the connection has open and may not read any more.
   std::vector<ChannelLog*> forbidden(ConnId conn, const Rights& rights) const;
+  /// The connection no longer gets removed strokes of the drawings that it may not write to.
+  void withhold_removed(ConnId conn, const Rights& rights);
   /// Its channels are closed by close_next().
   void on_closed(ConnId conn) {
     closed_.push_back(conn);
@@ -113,7 +111,7 @@ class Subscriptions : Basics {
   struct PlainReplay {
     PlainEvents events;
     std::optional<OrderedWalk> walk = {};  ///< through the strokes that were visible when it began
-    TimeUs needed_ts = kNumberMax;         ///< the index of removals must cover this time
+    TimeUs needed_ts = kNumberMax;         ///< the versions must be known from this time on
     bool has_skipped = false;              ///< the walk has left out an origin with a damaged record
   };
   struct Subscriber {
@@ -126,13 +124,14 @@ class Subscriptions : Basics {
     std::optional<TimeUs> since;  ///< it begins at this time
     std::uint32_t last = 0;       ///< with Mode::last
     Seq own_head = 0;             ///< with Mode::live: the last stroke that this process had numbered at the request
-    Ticket search = 0;            ///< of NewestStarts or PaintedSearch, while it looks for the start
-    /// With Mode::last, from the start to the first `live`. Null if the subscriber gets the whole drawing.
-    std::unique_ptr<NewestReplay> newest;
+    Ticket search = 0;            ///< of PaintedSearch, while it looks for the start
+    /// With Mode::last, until the first `live`, which has the heads of the count. Null if the subscriber gets the whole drawing.
+    std::unique_ptr<Count> count;
     std::unique_ptr<PlainReplay> plain;
-    bool has_waited = false;    ///< a plain stream: for the channel's history
-    bool is_unchecked = false;  ///< `cursor` is still as the client has sent it, and may not fit
-    bool is_held = false;       ///< `newest` has had to wait for a commit
+    bool has_waited = false;      ///< for the channel's history, if it needs that
+    bool is_unchecked = false;    ///< `cursor` is still as the client has sent it, and may not fit
+    bool is_exact = false;        ///< `count` was of the complete history, and still holds
+    bool may_see_removed = true;  ///< see withhold_removed()
     bool reading = false;
     bool queued = false;           ///< on ready_
     bool awaiting = false;         ///< in awaiting_
@@ -149,7 +148,7 @@ class Subscriptions : Basics {
     ChannelRef log;
     std::uint64_t generation = 0;
     std::size_t reserved_bytes = 0;
-    std::uint32_t search_version = 0;  ///< DuplicateSearch::version when the read began
+    std::uint32_t view_version = 0;  ///< View::version() when the read began
   };
   struct Client;
   /// The wait of a client. The one that was sent the fewest bytes is next.
@@ -184,6 +183,7 @@ class Subscriptions : Basics {
   static Subscriber* find(Client& client, const Asked& asked);
   Client& client_of(ConnId conn, Connection& connection);
   void remove(Client& client, ChannelLog& log);
+  void withhold_removed(const Client& client, ChannelLog& log, Subscriber& subscriber);
   void forget_cursor(const Client& client, Subscriber& subscriber);
   void queue(Client& client, ChannelLog& log, Subscriber& subscriber);
   void set_paused(Client& client, Subscriber& subscriber, bool paused);
@@ -219,15 +219,13 @@ class Subscriptions : Basics {
   void start_waiting_reads();
 
   // subscriptions_plain.cpp
-  bool prepare_plain(Client& client, ChannelLog& log, Subscriber& subscriber);
-  void find_painted(Client& client, ChannelLog& log, Subscriber& subscriber);
   void replay_plain(Client& client, ChannelLog& log, Subscriber& subscriber);
   void send_plain(Client& client, ChannelLog& log, Subscriber& subscriber, const WindowRead& read,
                   const ReadDone& done);
 
   bool awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const;
   void tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber);
-  /// The first `live` of a subscriber with a NewestReplay.
+  /// The first `live` of a subscriber with a Count.
   void end_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
   /// Gives the subscriber another kAnswerMs to get a complete answer.
   void extend_wait(const Client& client, ChannelLog& log, Subscriber& subscriber);
@@ -241,8 +239,7 @@ class Subscriptions : Basics {
   CatchUp& catch_up_;
   CursorChecks& cursors_;
   Orphans& orphans_;
-  NewestStarts& newest_;
-  RemovalIndex& removals_;
+  VersionScans& versions_;
   PaintedSearch& painted_;
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open

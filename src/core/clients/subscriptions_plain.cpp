@@ -13,37 +13,9 @@
 
 namespace inkmesh::core {
 
-/// Returns false while the subscriber has to wait.
-bool Subscriptions::prepare_plain(Client& client, ChannelLog& log, Subscriber& subscriber) {
-  const bool needs_history = !subscriber.has_waited && subscriber.mode != Mode::live;
-  if (needs_history && waits_for_history(client, log, subscriber)) return false;
-  subscriber.has_waited = true;
-  if (!orphans_.has_checked_visible(log)) {
-    await_complete(client, log, subscriber);
-    return false;
-  }
-  if (subscriber.cursor || subscriber.mode != Mode::last) return true;
-  find_painted(client, log, subscriber);
-  return false;
-}
-
-void Subscriptions::find_painted(Client& client, ChannelLog& log, Subscriber& subscriber) {
-  subscriber.reading = true;
-  // remove() cancels the search, so the references stay valid.
-  const auto begin = [this, &client, &log, &subscriber](PaintedSearch::Found&& found) {
-    subscriber.search = 0;
-    subscriber.reading = false;
-    // As for other readers, too many strokes are better than too few.
-    if (found.end != PaintedSearch::Found::End::exact) found = {};
-    begin_at(client, log, subscriber, std::move(found.start), std::move(found.before));
-    queue(client, log, subscriber);
-  };
-  subscriber.search = painted_.find({&log, subscriber.last, std::nullopt, client.connection.share, false, begin});
-}
-
 void Subscriptions::replay_plain(Client& client, ChannelLog& log, Subscriber& subscriber) {
-  // The index must exist before the subscriber follows, because a removal can arrive before its stroke.
-  if (!removals_.covers(log, kNumberMax)) return await_complete(client, log, subscriber);
+  // The view must collect versions before the subscriber follows, because a later one can arrive first.
+  if (!versions_.covers(log, kNumberMax)) return await_complete(client, log, subscriber);
   if (!subscriber.plain) {
     const bool has_shown_nothing = subscriber.mode != Mode::delta && !subscriber.served && !subscriber.told_live;
     subscriber.plain = std::make_unique<PlainReplay>(
@@ -55,7 +27,7 @@ void Subscriptions::replay_plain(Client& client, ChannelLog& log, Subscriber& su
     plain.walk.emplace(OrderedWalk::Direction::forward, parts_between(log, *subscriber.cursor, log.visible()));
     if (plain.walk->has_ended()) return end_replay(client, log, subscriber);
   }
-  if (!removals_.covers(log, plain.needed_ts)) return await_complete(client, log, subscriber);
+  if (!versions_.covers(log, plain.needed_ts)) return await_complete(client, log, subscriber);
   const WindowRead read(log, *plain.walk, read_bytes(subscriber));
   if (read.stored()) return request_read(client, log, subscriber);
   send_plain(client, log, subscriber, read, {});
@@ -77,13 +49,13 @@ void Subscriptions::send_plain(Client& client, ChannelLog& log, Subscriber& subs
   const auto first_stroke = std::find_if(merged.entries.begin(), merged.entries.end(),
                                          [](const StrokePtr& entry) { return !entry->data.empty(); });
   plain.needed_ts = first_stroke == merged.entries.end() ? kNumberMax : (*first_stroke)->ts;
-  if (!removals_.covers(log, plain.needed_ts)) return await_complete(client, log, subscriber);
+  if (!versions_.covers(log, plain.needed_ts)) return await_complete(client, log, subscriber);
   DeliverPlain deliver{std::make_shared<const std::vector<ConnId>>(1, client.conn)};
   for (const StrokePtr& entry : merged.entries) {
     // The ids can be longer than the strokes.
     if (deliver.credit_bytes > connections_.part_bytes()) break;
     plain.walk->pass(*entry);
-    plain.events.pass(log, removals_, entry, *subscriber.cursor, deliver);
+    plain.events.pass(log, entry, *subscriber.cursor, deliver);
     turn_bytes_ += stroke_bytes(*entry);
   }
   if (!deliver.events.empty()) {

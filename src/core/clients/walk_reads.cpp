@@ -23,7 +23,7 @@ WindowRead::WindowRead(const ChannelLog& log, const OrderedWalk& walk, std::size
     if (origin_log == nullptr) continue;  // the channel was deleted
     const Seq after = window_.after.at(origin);
     // Until the node has read which strokes were removed permanently, only the store withholds them.
-    const bool needs_store = log.withheld.lacks_stored && after < origin_log->committed();
+    const bool needs_store = log.view.permanent.lacks_stored && after < origin_log->committed();
     StrokePtr entry = needs_store ? nullptr : origin_log->recent(after + 1);
     if (entry == nullptr) {
       read.upto.set(origin, last);
@@ -38,12 +38,13 @@ WindowRead::WindowRead(const ChannelLog& log, const OrderedWalk& walk, std::size
   if (!read.upto.empty()) stored_ = std::move(read);
 }
 
-OrderedWalk::Merged WindowRead::merge(const ChannelLog& log, OrderedWalk& walk, const ReadDone& done) const {
+OrderedWalk::Merged WindowRead::merge(const ChannelLog& log, OrderedWalk& walk, const ReadDone& done,
+                                      const ViewSnapshot* at) const {
   Strokes entries;
   entries.reserve(recent_.size() + done.strokes.size());
   for (const Strokes* const part : {&recent_, &done.strokes}) {
     for (const StrokePtr& entry : *part)
-      entries.push_back(log.withheld.for_client(entry));
+      entries.push_back(log.view.for_reader(entry, true, at));
   }
   return walk.merge(window_, entries, is_cut_ || done.more, limit_bytes_);
 }

@@ -26,7 +26,9 @@ class WindowRead {
     return stored_;
   }
   /// `done`: the store's answer, or an empty one if it was not asked. Strokes that clients must not get come as gaps.
-  OrderedWalk::Merged merge(const ChannelLog& log, OrderedWalk& walk, const ReadDone& done) const;
+  /// `at`: see View::for_reader().
+  OrderedWalk::Merged merge(const ChannelLog& log, OrderedWalk& walk, const ReadDone& done,
+                            const ViewSnapshot* at = nullptr) const;
 
  private:
   OrderedWalk::Window window_;

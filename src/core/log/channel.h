@@ -24,7 +24,7 @@
 #include "core/cluster/cluster_map.h"
 #include "core/log/peer_progress.h"
 #include "core/log/pending_ack.h"
-#include "core/log/withheld.h"
+#include "core/log/view.h"
 #include "inkmesh/cursor.h"
 #include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
@@ -115,23 +115,6 @@ struct ChannelState {
   virtual ~ChannelState() = default;
 };
 
-/// How far Withheld::duplicates is up to date: see core/clients/orphans.h.
-struct DuplicateSearch {
-  bool is_wanted = false;   ///< a reader has asked for strokes without duplicates, so they matter also without removals
-  bool is_stale = false;    ///< the store may have duplicates that no search has read
-  bool is_running = false;  ///< or queued. Readers wait
-  bool has_history = false;  ///< searches also read the history, because strokes were expunged
-  bool has_versions =
-      true;  ///< false: the last search has found no stroke with a `NAME~replaced`, and none has come since
-  std::uint32_t version =
-      0;  ///< rises with each search and each change of the orphans. Reads that span it are repeated
-  MonotonicMs remove_again_ms = 0;  ///< when the removal of the remaining orphans may be repeated
-  TimeUs oldest_meanwhile =
-      kNumberMax;  ///< of the strokes that were committed since the running search got its last page
-  std::vector<std::shared_ptr<const RangeSet>>
-      removed_meanwhile;  ///< committed since the running search got its last page
-};
-
 /// About the memory of a channel with one origin and one subscriber, including what the parts keep of it.
 constexpr std::size_t kChannelMemoryBytes = 4096;
 
@@ -164,8 +147,7 @@ struct ChannelLog {
   std::uint64_t compact_ms = 0;        ///< when it is looked at for removed strokes; 0: not planned
   std::uint64_t removed_recently = 0;  ///< numbers that were named since the last compaction
 
-  Withheld withheld;
-  DuplicateSearch duplicate_search;  ///< owner: Orphans
+  View view;
   /// Owner: Subscriptions. While there are any, a peer's stroke becomes visible only with its commit.
   std::uint32_t plain_subscribers = 0;
 
@@ -255,17 +237,21 @@ struct ChannelLog {
   TimeUs last_removal_ts() const {
     return last_removal_ts_;
   }
+  /// It is neither a document nor a file.
+  bool is_drawing() const {
+    return drawing_of(name) == name;
+  }
   /// It is a drawing with removals. Documents and files are not affected by duplicates.
   bool may_have_orphans() const {
-    return last_removal_ts_ != 0 && drawing_of(name) == name;
+    return last_removal_ts_ != 0 && is_drawing();
   }
   /// The node must know its duplicates before it serves readers.
   bool watches_duplicates() const {
-    return duplicate_search.is_wanted || may_have_orphans();
+    return view.search.is_wanted || may_have_orphans();
   }
-  /// The store may have new duplicates.
-  void suspect_duplicates() {
-    upkeep.has_duplicates = duplicate_search.is_stale = true;
+  /// The store may have removals or duplicates that the view lacks.
+  void suspect_view() {
+    upkeep.has_duplicates = view.search.is_stale = view.needs_whole_compaction = true;
   }
   /// See state_hash_of().
   std::uint64_t state_hash() const {
@@ -283,7 +269,7 @@ struct ChannelLog {
   friend class ChannelStates;
 
   /// The parts that keep a state of channels.
-  static constexpr std::size_t kStates = 4;
+  static constexpr std::size_t kStates = 3;
 
   enum class Whereabouts : std::uint8_t { unasked, asked, asked_urgently, known, leaving };
 

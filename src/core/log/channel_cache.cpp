@@ -77,7 +77,7 @@ ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
   auto log = std::make_unique<ChannelLog>(own_);
   log->name = std::move(name);
   log->hash = hash;
-  log->withheld.has_no_history = has_no_history_ && has_no_history_(log->name);
+  log->view.has_no_history = has_no_history_ && has_no_history_(log->name);
   set_homes(*log);
   ChannelLog& added = *log;
   added.drawing_ = drawing_beside(channels_.emplace(std::pair(added.hash, added.name), std::move(log)).first);
@@ -208,8 +208,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
   }
-  log.withheld.lacks_stored = log.last_removal_ts_ != 0 && !is_document(log.name);
-  log.withheld.lacks_finished = log.duplicate_search.has_versions = log.withheld.lacks_stored;
+  log.view.on_loaded(log);
   if (!log.drawing_->is_loaded) *log.drawing_ = {true, stored.drawing_bytes, stored.drawing_bytes};
   // It has some only if it is loaded again after give_away().
   if (log.bytes_ > stored.bytes) log.free_bytes(log.bytes_ - stored.bytes);
@@ -222,7 +221,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.upkeep = stored.upkeep;
   // The upkeep is stored at eviction, so that of a changed channel is out of date.
   const bool may_have_orphans = stored.heads.size() > 1 || log.last_removal_ts_ != 0;
-  if (stored.upkeep.has_duplicates || (stored.is_changed && may_have_orphans)) log.suspect_duplicates();
+  if (stored.upkeep.has_duplicates || (stored.is_changed && may_have_orphans)) log.suspect_view();
   log.stored_upkeep_ = stored.is_changed ? std::nullopt : std::optional(stored.upkeep);
   // A deletion may have come since the query, or the store may have had no room for it.
   if (!log.deletion_) log.deletion_ = stored.deletion ? stored.deletion : deleted_.find(log.name);

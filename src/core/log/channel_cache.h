@@ -34,7 +34,7 @@ class ChannelCache {
  public:
   /// Before the first turn.
   void start(const StoreAtStart& stored);
-  /// Tells Withheld::has_no_history of the channels that are loaded from now on.
+  /// Tells View::has_no_history of the channels that are loaded from now on.
   void set_has_no_history(std::function<bool(const Channel&)> has_no_history) {
     has_no_history_ = std::move(has_no_history);
   }

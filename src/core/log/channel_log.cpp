@@ -192,7 +192,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
   if (stroke->removes != nullptr) {
     origin_log.has_removals_ = true;
     log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
-    if (removes_for_good(*stroke->removes, kExpunged)) log.withheld.has_expunged = true;
+    if (removes_for_good(*stroke->removes, kExpunged)) log.view.permanent.has_expunged = true;
   }
   log.appended_ms_ = origin_log.appended_ms_ = turn_.ms();
   const std::uint64_t bytes = stroke_bytes(*stroke);
@@ -230,15 +230,22 @@ StrokePtr ChannelLogs::number(ChannelLog& log, Stroke&& given) {
   }
   StrokePtr numbered = std::move(stroke);
   append(log, origin_log, numbered, kFromClient, AwaitedBy::subscribers);
-  if (durability_ == Durability::async) origin_log.visible_ = numbered->seq;
+  if (durability_ == Durability::sync) return numbered;
+  origin_log.visible_ = numbered->seq;
+  if (numbered->removes != nullptr) log.view.on_uncommitted(*numbered);
   return numbered;
+}
+
+bool ChannelLogs::is_late(const Stroke& stroke) const {
+  return stroke.ts + kLateStrokeUs < turn_.now().wall_us;
 }
 
 bool ChannelLogs::needs_op_check(const ChannelLog& log, const Stroke& stroke) const {
   if (log.plain_subscribers != 0) return true;
   if (!log.may_have_orphans()) return false;
   // Waiting adds a flush to the latency. After an ordinary removal it does little harm if an orphan is shown for that long.
-  return log.withheld.has_expunged || log.withheld.lacks_stored || stroke.ts + kLateStrokeUs < turn_.now().wall_us;
+  const PermanentRemovals& permanent = log.view.permanent;
+  return permanent.has_expunged || permanent.lacks_stored || is_late(stroke);
 }
 
 ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from,
@@ -253,7 +260,11 @@ ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log
     append(log, origin_log, stroke, from, awaited_by);
     const bool follows_visible = from != kFromFolder && origin_log.visible_ + 1 >= first_seq(*stroke);
     if (origin_log.is_own() || (follows_visible && !needs_op_check(log, *stroke))) origin_log.visible_ = stroke->seq;
-    if (stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
+    if (stroke->removes == nullptr) continue;
+    log.view.permanent.add(log, *stroke->removes);
+    // A shape that is being moved would be missing until its new version is visible.
+    const bool is_move = origin_log.visible_ < stroke->seq && !stroke->data.empty() && !is_late(*stroke);
+    if (!is_move) log.view.on_uncommitted(*stroke);
   }
   return Accepted::appended;
 }
@@ -295,7 +306,7 @@ ChannelLogs::Batch ChannelLogs::committed(Ticket ticket) {
     if (appended.log->deleted()) continue;
     require(first_seq(*appended.stroke) == origin_log.committed_ + 1, "strokes are committed in order, without a hole");
     set_head(*appended.log, origin_log, seq, appended.running_hash);
-    if (appended.stroke->removes != nullptr) appended.log->withheld.add_finished(*appended.stroke->removes);
+    appended.log->view.on_committed(*appended.log, *appended.stroke, appended.from == kFromClient);
     if (origin_log.visible_ < seq) {
       origin_log.visible_ = seq;
       appended.became_visible = true;

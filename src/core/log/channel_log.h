@@ -154,6 +154,7 @@ class ChannelLogs : public ChannelCache {
   };
 
   void append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from, AwaitedBy awaited_by);
+  bool is_late(const Stroke& stroke) const;
   /// True if a peer's stroke becomes visible only with its commit, which tells whether it is a duplicate (core/clients/orphans.h).
   bool needs_op_check(const ChannelLog& log, const Stroke& stroke) const;
   static std::uint64_t checked_recent_bytes(const OriginLog& origin_log);

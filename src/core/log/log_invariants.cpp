@@ -18,6 +18,7 @@ void ChannelCache::check_cache() const {
       strokes += origin_log.committed();
       require(origin_log.is_active_ || origin_log.is_idle(), "an origin with unfinished work is listed as active");
     }
+    log->view.check_invariants(*log);
     require(log->find_own() == log->find(own_), "a channel knows the log of this process");
     require(strokes == log->committed_strokes(), "a channel knows the sum of its committed heads");
     require(state_hash == log->state_hash(), "anti-entropy compares the hash of exactly the committed heads");

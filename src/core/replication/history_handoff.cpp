@@ -39,7 +39,7 @@ std::vector<std::shared_ptr<HistoryHandoff::Transfer>> HistoryHandoff::running(N
   Transfers& all = found->second;
   for (auto next = all.begin(); next != all.end() && first.size() < kTransfersMax;) {
     std::shared_ptr<Transfer> transfer = next->lock();
-    if (transfer != nullptr && (transfer->log_->deleted() || transfer->log_->withheld.has_no_history))
+    if (transfer != nullptr && (transfer->log_->deleted() || transfer->log_->view.has_no_history))
       transfer->is_done_ = true;
     if (transfer == nullptr || transfer->is_done_) {
       next = all.erase(next);

@@ -16,10 +16,8 @@ namespace {
 
 /// Channels that are compacted at once.
 constexpr std::size_t kJobsMax = 16;
-/// Channels that are read at once for the removals of an earlier process, and the size of one such read.
-constexpr std::size_t kSearchesMax = 4;
-constexpr std::size_t kSearchBytes = std::size_t{256} << 10;
-constexpr std::size_t kSearchStrokes = 2048;
+/// Channels that are asked at once for the permanent removals of an earlier process.
+constexpr std::size_t kPermanentReadsMax = 4;
 /// The sooner time is for channels with at least so many removed strokes, and for one in so many.
 constexpr std::uint64_t kManyRemoved = 1000;
 constexpr std::uint64_t kLargePart = 4;
@@ -127,39 +125,29 @@ void Compaction::on_woken(ChannelLog& log, bool is_changed) {
   // A channel is evicted as unchanged only after its compaction. A new index calls it unchanged, too, unless a person has removed
   // strokes permanently.
   const bool is_in_first_pass = note_ms_ != UINT64_MAX;
-  if (!is_changed && !(is_in_first_pass && log.withheld.has_no_history)) return;
-  log.withheld.is_searching = log.withheld.has_no_history;
-  unsearched_.emplace_back(&log);
-  search_next();
+  if (is_in_first_pass) log.suspect_view();
+  if (log.view.has_no_history && (is_changed || is_in_first_pass)) plan_soon(log);
+  if (!is_changed) return;
+  unread_.emplace_back(&log);
+  read_permanent();
 }
 
-void Compaction::search_next() {
-  for (; !unsearched_.empty() && searches_ < kSearchesMax; unsearched_.pop_front()) {
-    ChannelLog& log = *unsearched_.front();
-    // Every answer tells the permanent removals. Ordinary ones are only in the log.
-    search(log, log.withheld.is_searching ? Cursor() : log.committed());
+void Compaction::read_permanent() {
+  for (; !unread_.empty() && reads_ < kPermanentReadsMax; unread_.pop_front()) {
+    ++reads_;
+    const ChannelRef log = unread_.front();
+    // Every answer tells them.
+    store_.send(Read{0, log->name, log->committed(), 1, 1, {}},
+                [this, log](const ReadDone& done) { on_permanent(*log, done.forgotten); });
   }
 }
 
-void Compaction::search(ChannelLog& log, Cursor after) {
-  ++searches_;
-  store_.send(Read{0, log.name, std::move(after), kSearchBytes, kSearchStrokes, {}},
-              [this, searched = ChannelRef(&log)](const ReadDone& done) { on_searched(*searched, done); });
-}
-
-void Compaction::on_searched(ChannelLog& log, const ReadDone& done) {
-  --searches_;
-  if (log.withheld.lacks_stored) log.withheld.add_stored(log, done.forgotten);
-  if (removes_for_good(done.forgotten, kExpunged)) expunged_.emplace_back(&log);
-  Cursor after = done.after;
-  for (const StrokePtr& stroke : done.strokes) {
-    after.raise(stroke->origin, stroke->seq);
-    if (stroke->gap == nullptr && stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
-  }
-  log.withheld.is_searching = log.withheld.is_searching && done.more && !log.deleted();
-  if (!log.deleted() && (log.withheld.has_no_history || !done.forgotten.empty())) plan_soon(log);
-  if (log.withheld.is_searching) search(log, std::move(after));
-  search_next();
+void Compaction::on_permanent(ChannelLog& log, const RangeSet& forgotten) {
+  --reads_;
+  log.view.permanent.add_stored(log, forgotten);
+  if (removes_for_good(forgotten, kExpunged)) expunged_.emplace_back(&log);
+  if (!log.deleted() && !forgotten.empty()) plan_soon(log);
+  read_permanent();
 }
 
 void Compaction::plan_soon(ChannelLog& log) {
@@ -189,7 +177,9 @@ void Compaction::plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms
 void Compaction::review(ChannelLog& log) {
   for (DistantLooks* const looks : {&expiry_, &history_})
     looks->review(log, witnessed_.ms() + kNearLookMs);
-  if (!log.withheld.empty() && log.compact_ms == 0 && jobs_.count(&log) == 0) log.withheld.trim(log);
+  if (log.last_removal_ts() == 0 || log.compact_ms != 0 || jobs_.count(&log) != 0) return;
+  if (!log.view.due(log).empty()) return plan(log, after_ms_);
+  log.view.settle(log);
 }
 
 void Compaction::forget(ChannelLog& log) {
@@ -266,14 +256,12 @@ void Compaction::on_committed(const ChannelLogs::Batch& strokes, const std::vect
     if (stroke.removes != nullptr) {
       log.removed_recently += strokes_named(log, *stroke.removes);
       const bool many = log.removed_recently >= std::max(kManyRemoved, log.committed_strokes() / kLargePart);
-      log.withheld.add(log, *stroke.removes);
       // Nodes merge the strokes of a document, and nobody looks for the old ones.
-      const bool soon =
-          many || !log.withheld.duplicates.empty() || log.withheld.has_no_history || is_document(log.name);
+      const bool soon = many || !log.view.duplicates.empty() || log.view.has_no_history || is_document(log.name);
       plan(log, soon ? soon_ms(log) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);
       if (removes_for_good(*stroke.removes, kExpunged)) expunged_.emplace_back(&log);
-    } else if (log.withheld.has(stroke)) {
+    } else if (log.view.for_reader(appended.stroke, true) != appended.stroke) {
       plan(log, turn_.scaled(kCompactSoonMs));
     } else if (stroke.ts < log.last_removal_ts() + kClockErrorUs) {
       // A removal that was stored before may name it.
@@ -324,7 +312,9 @@ void Compaction::require_copies(const ChannelLog& log, const Cursor& upto) const
 }
 
 void Compaction::begin(ChannelLog& log) {
-  Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), 0}).first->second;
+  Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), log.view.due(log)}).first->second;
+  job.is_whole = std::exchange(log.view.needs_whole_compaction, false) || !log.view.duplicates.empty();
+  job.search_version = log.view.search.version;
   if (idle_days(log.name) != 0) job.partner = &logs_.wake(partner_of(log.name), Urgency::background);
   for (const NodeIx home : log.all_homes()) {
     if (home != cluster_.self() && membership_.up(home)) copies_.ask(home, log);
@@ -355,17 +345,22 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
   if (knows_use && !std::exchange(job.is_idle_checked, true)) check_idle(log);
   if (!knows_use || !has_copy_elsewhere(log, job.upto) || !has_quorum(log, job.upto)) {
     const bool is_late = turn_.ms() >= job.began_ms + kAnswerMs;
-    if (is_late) plan(log, turn_.scaled(kCompactAgainMs));
-    return !is_late;
+    if (!is_late) return true;
+    log.view.needs_whole_compaction |= job.is_whole;
+    plan(log, turn_.scaled(kCompactAgainMs));
+    return false;
   }
   job.is_at_store = true;
   log.removed_recently = log.upkeep.added_recently = 0;
   Compact compact{0, log.name, job.upto};
   require_copies(log, compact.upto);
-  if (const KeepRule* const rule = rule_of(log.name)) {
+  const KeepRule* const rule = rule_of(log.name);
+  const bool has_limits = rule != nullptr && (rule->strokes != 0 || rule->days != 0);
+  if (has_limits) {
     compact.keep_strokes = rule->strokes;
     if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
   }
+  if (!job.is_whole && !has_limits) compact.removed = job.due;
   if (history_days(log.name) != 0) compact.removed_at = witnessed_.minutes();
   store_.send(std::move(compact), [this, of = ChannelRef(&log)](const Compacted& event) { on_compacted(*of, event); });
   return true;
@@ -451,19 +446,15 @@ void Compaction::count_freed(ChannelLog& log, const Compacted& event) {
 }
 
 void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
-  jobs_.erase(&log);
+  const Job job = std::move(jobs_.extract(&log).mapped());
   removed_ += event.removed;
   if (log.deleted()) return;
+  // A repair, which a search follows, may have brought strokes back.
+  if (event.done && job.search_version == log.view.search.version) log.view.on_compacted(log, job.due);
+  if (!event.done) log.view.needs_whole_compaction |= job.is_whole;
   count_freed(log, event);
   if (event.removed != 0 && history_days(log.name) != 0) plan_arrived(log, witnessed_.minutes());
   if (!event.done) plan(log, turn_.scaled(kCompactAgainMs));
-  if (event.done && log.withheld.has_no_history && log.withheld.is_large() && !log.withheld.is_searching) {
-    log.withheld.trim(log);
-    // Removals that came during the compaction may name strokes that are still stored.
-    log.withheld.is_searching = log.compact_ms != 0;
-    if (log.withheld.is_searching) unsearched_.emplace_back(&log);
-    search_next();
-  }
   plan_expiry(log, event.oldest_ts);
   require(
       event.expired.empty() || (!keep_.empty() && drawing_of(log.name) == log.name && log.name != kDeletionsChannel),

@@ -10,8 +10,11 @@
 // The removals must be on the disk of another home first. Otherwise a node could pass on a gap and then fail with the only
 // removal that explains it: other nodes would show the stroke for ever. They must also have the copies that an acknowledgement needs,
 // because the retry of a compacted removal is acknowledged at once. For the history a node needs no other one.
-// Until then, readers get no strokes that were removed permanently (model/withholding_reader.h, core/log/withheld.h). A new process
-// learns of such removals from the store: it reads each channel that has changed and has removals.
+// Until then, readers get no strokes that were removed permanently (model/withholding_reader.h, core/log/view.h). A new process
+// asks the store for those of each channel that has changed and has removals.
+//
+// The channel's view tells the store which strokes are due, so the cost follows the removals. The store reads the whole log only if the
+// view may lack some, or a KeepRule needs the times of all strokes.
 //
 // Plans stay with a channel at rest, in the store. If the store has none yet, or has them for other KeepRules, a first pass looks at
 // all channels that may need some. The meta entry kPlannedMark has a hash of the rules, and how far that pass has come.
@@ -89,15 +92,17 @@ class Compaction : Basics {
   struct Job {
     Cursor upto;  ///< what was committed when the job began
     MonotonicMs began_ms = 0;
+    RangeSet due = {};                       ///< the same: View::due()
+    bool is_whole = false;                   ///< the same: View::needs_whole_compaction
+    std::uint32_t search_version = 0;        ///< the same: ViewSearch::version
     bool is_at_store = false;                ///< false: waits until another home has confirmed `upto`
     std::optional<ChannelRef> partner = {};  ///< see partner_of(), if the drawing may be deleted for lack of use
     bool is_idle_checked = false;
   };
 
-  /// Starts the next reads for removals that an earlier process has stored.
-  void search_next();
-  void search(ChannelLog& log, Cursor after);
-  void on_searched(ChannelLog& log, const ReadDone& done);
+  /// Starts the next reads for the permanent removals that an earlier process has stored.
+  void read_permanent();
+  void on_permanent(ChannelLog& log, const RangeSet& forgotten);
   /// Strokes were removed permanently: they leave the log and the history soon.
   void plan_soon(ChannelLog& log);
   MonotonicMs soon_ms(const ChannelLog& log) const;
@@ -154,9 +159,9 @@ class Compaction : Basics {
   DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
   DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
-  std::deque<ChannelRef> unsearched_;  ///< wait for search()
-  std::size_t searches_ = 0;           ///< open at the store
-  bool is_forgetting_ = false;         ///< the store is shortening the history of a channel
+  std::deque<ChannelRef> unread_;  ///< wait for read_permanent()
+  std::size_t reads_ = 0;          ///< open at the store
+  bool is_forgetting_ = false;     ///< the store is shortening the history of a channel
   std::vector<ChannelRef> idle_;
   std::vector<ChannelRef> expunged_;
   std::uint64_t removed_ = 0;

@@ -46,7 +46,7 @@ void HistoryIntake::take(const Page& page) {
     if (added.oldest_removed != 0 && !of->deleted()) {
       compaction_.plan_arrived(*of, added.oldest_removed);
       // A stroke may be the second copy of one that was removed permanently (core/clients/orphans.h).
-      if (of->origins.size() > 1) of->suspect_duplicates();
+      if (of->origins.size() > 1) of->suspect_view();
     }
     answer(ticket, of->name, added.done ? State::stored : State::full);
   });

@@ -39,7 +39,7 @@ void PullServer::on_pull_of_new(NodeIx peer, const Pull& pull) {
 void PullServer::read(NodeIx node, const Key& key) {
   const bool of_history = key.second.has_value();
   const auto& [log, pull] = peers_[node].pulls.at(key);
-  if (log->deleted() || (of_history && log->withheld.has_no_history) || pull.cursor.covers(log->committed())) {
+  if (log->deleted() || (of_history && log->view.has_no_history) || pull.cursor.covers(log->committed())) {
     finish(node, key, false, true);
     return;
   }

@@ -46,8 +46,8 @@ RemovalChecks::Doubts RemovalChecks::doubts_of(const ChannelLog& log, const Rang
     if (const OriginLog* const origin_log = by_epoch.at(doubt.target.epoch)) {
       doubt.head = highest_head(*origin_log);
       doubt.node = cluster_.find(node_of(origin_log->origin()));
-    } else if (!doubt.node && epoch_of(name) == doubt.target.epoch && !log.withheld.has_no_history) {
-      // A false node id lists nothing, except without a history: Withheld goes by the epoch alone.
+    } else if (!doubt.node && epoch_of(name) == doubt.target.epoch && !log.view.has_no_history) {
+      // A false node id lists nothing, except without a history: nodes of 1.0.0 then go by the epoch alone.
       doubt.node = cluster_.find(node_of(name));
     }
     next = doubt.named <= doubt.head || has_ended(doubt, answered) ? doubts.erase(next) : std::next(next);

@@ -264,7 +264,7 @@ void Repairs::write(const Strokes& strokes, Written kind, std::function<void()> 
         if (then) then();
         if (!done.is_stored) return on_write_failed(done.ticket, strokes);
         on_written(*log, strokes, kind);
-        log->suspect_duplicates();
+        log->suspect_view();
         if (log->name != kDeletionsChannel) return;
         // The index lacks a deletion whose record was damaged when the index was made.
         for (const StrokePtr& deletion : strokes)

@@ -83,15 +83,15 @@ bool ShapeChecks::finish_shapes(ChannelLog& log, Publish& publish, Wait& wait) {
 }
 
 bool ShapeChecks::knows_finished(ChannelLog& log, Wait& wait) {
-  if (!log.withheld.lacks_finished) return true;
-  if (log.withheld.lacks_stored) read_one(log, {}, 0, wait);
-  if (log.withheld.lacks_stored) return false;
-  if (log.withheld.has_expunged) {
+  if (!log.view.permanent.lacks_finished) return true;
+  if (log.view.permanent.lacks_stored) read_one(log, {}, 0, wait);
+  if (log.view.permanent.lacks_stored) return false;
+  if (log.view.permanent.has_expunged) {
     const Scan* const scan = scan_of(log);
     if (scan == nullptr) return false;
-    log.withheld.add_finished(scan->removed);
+    log.view.permanent.add_finished(scan->removed);
   }
-  log.withheld.lacks_finished = false;
+  log.view.permanent.lacks_finished = false;
   return true;
 }
 
@@ -120,7 +120,7 @@ const Strokes* ShapeChecks::read_one(ChannelLog& log, const Origin& origin, Seq 
   if (after != 0) cursor.set(origin, after);
   store_.send(Read{0, log.name, std::move(cursor), 1, 1, origin, {}, Read::Removed::in_place, true},
               [this, of = ChannelRef(&log), answer = wait.read](ReadDone&& done) {
-                if (of->withheld.lacks_stored) of->withheld.add_stored(*of, done.forgotten);
+                if (of->view.permanent.lacks_stored) of->view.permanent.add_stored(*of, done.forgotten);
                 *answer = std::move(done.strokes);
                 on_read_();
               });

@@ -73,7 +73,7 @@ std::optional<Event> ListCleaner::next(MonotonicMs now_ms) {
   due_ms_ = now_ms + kListAnswerMs;
   if (!pass_.is_read) {
     HistoryRequest request{--conn_, jobs_.front().list, {StartAt::Kind::cursor, pass_.cursor}};
-    request.removed = true;
+    request.removed = request.may_see_removed = true;
     return request;
   }
   RangeSet removes = pass_.found;

@@ -38,6 +38,8 @@ constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
 /// Compaction commits, and lets other writers in, once it has read this much.
 constexpr std::size_t kCompactedBytesMax = std::size_t{4} << 20;
 constexpr std::size_t kCompactedStrokesMax = 4096;
+/// The distance between the running hashes that are remembered, and so what a compaction may read before a removed stroke.
+constexpr Seq kHashStrokes = 1024;
 /// Their removal must fit into a record. It causes the next compaction, which finds the others.
 constexpr std::size_t kDuplicateRangesMax = 1000;
 
@@ -275,7 +277,18 @@ WriteOutcome LmdbStore::append_with_meta(const std::vector<const Append*>& group
     for (const MetaEntry& entry : entries)
       batch.put_meta(entry);
   };
-  return write(fill);
+  WriteOutcome outcome = write(fill);
+  if (outcome.result == WriteResult::ok) note_hashes(groups);
+  return outcome;
+}
+
+void LmdbStore::note_hashes(const std::vector<const Append*>& groups) {
+  const MutexLock lock(hashes_mutex_);
+  for (const Append* group : groups) {
+    for (const auto& [stroke, running_hash] : group->items) {
+      if (stroke->seq % kHashStrokes == 0) hashes_.add(stroke->channel, stroke->origin, {stroke->seq, running_hash});
+    }
+  }
 }
 
 WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {
@@ -556,64 +569,90 @@ Op LmdbStore::highest_op(const Channel& channel, const ClientName& client) {
 
 // ---- LmdbStore: compaction ------------------------------------------------------------------------------------------
 
-/// Reads the next entries of an origin up to `compact.upto`, and advances `after`. Empty at the end, and at a damaged record.
-Strokes LmdbStore::next_page(const Compact& compact, const Origin& origin, Seq& after, Compacted& answer) {
+/// Reads the next entries of an origin up to the one with `last`, and advances `after`. Empty at the end, and at a damaged record.
+Strokes LmdbStore::next_page(const Compact& compact, const Origin& origin, Seq& after, Seq last, Compacted& answer) {
   const Seq upto = compact.upto.at(origin);
-  if (after >= upto) return {};
+  if (after >= last) return {};
   Read read{0, compact.channel, {}, kCompactedBytesMax, kCompactedStrokesMax, origin};
   if (after != 0) read.after.set(origin, after);
+  read.upto.set(origin, last);
   ReadDone page = with_heads_mended([&] { return read_strokes(*snapshots_.take(), read); });
   answer.damaged.insert(answer.damaged.end(), page.damaged.begin(), page.damaged.end());
+  answer.entries_read += page.strokes.size();
   while (!page.strokes.empty() && page.strokes.back()->seq > upto)
     page.strokes.pop_back();
   if (!page.strokes.empty()) after = page.strokes.back()->seq;
   return std::move(page.strokes);
 }
 
-Compacted LmdbStore::compact(const Compact& compact) {
-  Compacted answer;
-  answer.ticket = compact.ticket;
-  answer.channel = compact.channel;
+/// Returns false if a record is damaged.
+bool LmdbStore::read_removals(const Compact& compact, RangeSet& removed, RangeSet& forgotten, Compacted& answer) {
   core::NamedStrokes named(compact.upto);
-  RangeSet forgotten;
   for (const auto& [origin, upto] : compact.upto.seqs()) {
     for (Seq after = 0; after < upto;) {
       const MutexLock lock(replace_mutex_);
-      const Strokes strokes = next_page(compact, origin, after, answer);
+      const Strokes strokes = next_page(compact, origin, after, upto, answer);
       if (strokes.empty()) break;
       named.add(strokes);
       for (const StrokePtr& stroke : strokes) {
         if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
       }
     }
-    if (!answer.damaged.empty()) return answer;
+    if (!answer.damaged.empty()) return false;
   }
+  removed = named.take();
+  return true;
+}
+
+Compacted LmdbStore::compact(const Compact& compact) {
+  Compacted answer;
+  answer.ticket = compact.ticket;
+  answer.channel = compact.channel;
+  RangeSet removed = compact.removed.value_or(RangeSet());
+  RangeSet forgotten;
+  if (!compact.removed && !read_removals(compact, removed, forgotten, answer)) return answer;
   if (!history_.add_forgotten(compact.channel, forgotten)) return answer;
-  const RangeSet removed = named.take();
   core::Expiry expiry(compact);
   answer.done = compact_logs(compact, removed, forgotten, expiry, answer);
-  if (answer.done) expiry.finish(answer);
-  core::add_unnamed(forgotten, removed, compact.upto, answer.duplicates);
+  if (!compact.removed) {
+    if (answer.done) expiry.finish(answer);
+    core::add_unnamed(forgotten, removed, compact.upto, answer.duplicates);
+  }
   answer.done = answer.done && history_.shorten(compact, forgotten, answer);
   return answer;
+}
+
+/// Returns the last number of the next part of the log that must be read, and moves `at` to its start. The part includes the neighbours
+/// of removed strokes, because gaps that touch are joined.
+Seq LmdbStore::next_stretch(const Compact& compact, const Origin& origin, CompactedLog& at) {
+  const Seq upto = compact.upto.at(origin);
+  if (!compact.removed) return upto;
+  const RangeSet::Ranges& ranges = compact.removed->of(origin);
+  auto next = std::partition_point(ranges.begin(), ranges.end(),
+                                   [&at](const NumberRange& range) { return range.last < at.after; });
+  if (next == ranges.end()) return 0;
+  const MutexLock lock(hashes_mutex_);
+  const auto known = hashes_.before(compact.channel, origin, next->first - 1);
+  if (known.seq > at.after) at = {known.seq, known.running_hash, nullptr};
+  while (std::next(next) != ranges.end() && std::next(next)->first <= next->last + kHashStrokes &&
+         next->last < at.after + kCompactedStrokesMax)
+    ++next;
+  return std::min(next->last + 1, upto);
 }
 
 /// An old drawing has thousands of short logs, so the pages of several origins share a commit.
 bool LmdbStore::compact_logs(const Compact& compact, const RangeSet& removed, const RangeSet& forgotten,
                              core::Expiry& expiry, Compacted& answer) {
   constexpr std::size_t seek_strokes = 16;  // reading a page costs about as much as this many strokes
-  struct {
-    Seq after = 0;
-    std::uint64_t running_hash = 0;
-    StrokePtr last_gap;  // the next page may add to it
-  } at;
+  CompactedLog at;
   const auto& logs = compact.upto.seqs();
   for (auto log = logs.begin(); log != logs.end() && answer.damaged.empty();) {
     const MutexLock lock(replace_mutex_);
     std::vector<CompactedPage> changed;
     for (std::size_t strokes = 0, bytes = 0;
          log != logs.end() && answer.damaged.empty() && strokes < kCompactedStrokesMax && bytes < kCompactedBytesMax;) {
-      Strokes old = next_page(compact, log->first, at.after, answer);
+      const Seq last = next_stretch(compact, log->first, at);
+      Strokes old = next_page(compact, log->first, at.after, last, answer);
       if (old.empty()) {
         ++log;
         at = {};
@@ -626,6 +665,10 @@ bool LmdbStore::compact_logs(const Compact& compact, const RangeSet& removed, co
       Strokes now = core::compacted(old, removed, at.running_hash);
       find_duplicates(old, removed, answer.duplicates);
       expiry.add(now);
+      if (old.size() >= kHashStrokes) {
+        const MutexLock hashes_lock(hashes_mutex_);
+        hashes_.add(compact.channel, log->first, {at.after, at.running_hash});
+      }
       at.last_gap = now.back()->gap == nullptr ? nullptr : now.back();
       if (now != old) changed.push_back({std::move(old), std::move(now)});
     }
@@ -688,6 +731,11 @@ bool LmdbStore::erase_channels(const std::vector<Channel>& channels, bool for_go
       while (end < std::min(channels.size(), next + channels_max) && batch.erase_channel(channels[end], erasure))
         ++end;
     });
+    {
+      const MutexLock hashes_lock(hashes_mutex_);
+      for (std::size_t erased = next; erased < std::min(channels.size(), end + 1); ++erased)
+        hashes_.erase(channels[erased]);
+    }
     at_once = outcome.result == WriteResult::ok ? std::min(records_max, 2 * at_once) : at_once / 2;
     if (outcome.result == WriteResult::fatal || at_once == 0) return false;
     if (outcome.result == WriteResult::full) continue;

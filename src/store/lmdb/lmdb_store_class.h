@@ -16,6 +16,7 @@
 
 #include "base/mutex.h"
 #include "model/gaps.h"
+#include "model/known_hashes.h"
 #include "store/common/record.h"
 #include "store/lmdb/history_table.h"
 #include "store/lmdb/live_copy.h"
@@ -111,8 +112,17 @@ class LmdbStore final : public TableStore {
     Strokes old;
     Strokes now;
   };
-  Strokes next_page(const Compact& compact, const Origin& origin, Seq& after, Compacted& answer)
+  /// How far the compaction of one origin has come.
+  struct CompactedLog {
+    Seq after = 0;
+    std::uint64_t running_hash = 0;
+    StrokePtr last_gap;  ///< the next page may add to it
+  };
+  void note_hashes(const std::vector<const Append*>& groups);
+  Strokes next_page(const Compact& compact, const Origin& origin, Seq& after, Seq last, Compacted& answer)
       REQUIRES(replace_mutex_);
+  bool read_removals(const Compact& compact, RangeSet& removed, RangeSet& forgotten, Compacted& answer);
+  Seq next_stretch(const Compact& compact, const Origin& origin, CompactedLog& at);
   bool compact_logs(const Compact& compact, const RangeSet& removed, const RangeSet& forgotten, core::Expiry& expiry,
                     Compacted& answer);
   bool write_compacted(const std::vector<CompactedPage>& pages, const Compact& compact, const RangeSet& forgotten,
@@ -146,6 +156,10 @@ class LmdbStore final : public TableStore {
   Mutex repaired_mutex_;
   /// Strokes that were repaired since the start, with the number of the commit.
   std::map<std::tuple<Channel, Origin, Seq>, std::uint64_t> repaired_ GUARDED_BY(repaired_mutex_);
+
+  Mutex hashes_mutex_;
+  /// Of about every thousandth stroke that this process has appended or compacted past.
+  core::KnownHashes hashes_ GUARDED_BY(hashes_mutex_){32'768};
 
   /// Held while stored records are read and then replaced.
   Mutex replace_mutex_;

@@ -60,8 +60,7 @@ class FanOutTest : public ::testing::Test {
   OriginLog& origin_log_ = log_.of("ws2~aaaaaaaa");
   Seq last_seq_ = 0;
   Connections connections_{kUnsentBytesMax};
-  const RemovalIndex removals_{logs_};
-  FanOut fan_out_{turn_, logs_, connections_, removals_};
+  FanOut fan_out_{turn_, logs_, connections_};
 };
 
 TEST_F(FanOutTest, APlainStreamGetsTheStrokesOfATurnInTheOrderOfPainting) {

@@ -88,8 +88,12 @@ class HistoryPagesTest : public testing::Test {
   std::optional<HistoryPull> ask(Strokes strokes, bool more = false, RangeSet forgotten = {}) {
     reads_.clear();
     turn({HistoryRequest{conn_as(ConnKind::http, 0), kDrawing, {}, false, true}});
-    for (int i = 0; i < 40 && reads_.empty(); ++i)
+    for (int i = 0; i < 40 && (reads_.empty() || !reads_.front().is_for_client); ++i) {
+      // The index is new, so the log is searched first.
+      for (const Read& search : std::exchange(reads_, {}))
+        turn({ReadDone{search.ticket, {}, false, {}}});
       tick(50);
+    }
     if (reads_.size() != 1 || reads_.front().removed != Read::Removed::in_place) return std::nullopt;
     ReadDone done;
     done.ticket = reads_.front().ticket;

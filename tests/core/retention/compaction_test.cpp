@@ -443,6 +443,10 @@ class WithheldStrokesTest : public CompactionTest {
     if (!removes.empty()) stroke->removes = std::make_shared<const RangeSet>(std::move(removes));
     return stroke;
   }
+  /// It is visible before its commit.
+  StrokePtr recent(Seq seq) const {
+    return std::make_shared<Stroke>(Stroke{kDrawing, kOther, seq, ms_ * 1000, "bob", seq, "{}"});
+  }
   /// Runs for 3 s. The store has these strokes, and answers with one at a time. Returns the numbers whose data clients get.
   std::vector<Seq> served(std::vector<Event> events, const Strokes& stored = {}, const RangeSet& forgotten = {}) {
     std::vector<Seq> seqs;
@@ -525,6 +529,28 @@ TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesTogetherWithItsRe
   served({subscribe()});
   const StrokeRun pulled{{of_other(1), of_other(2, RangeSet({{kOther, {{1, 1}}}}))}};
   EXPECT_EQ(served({frame_of("ws1", {pulled})}), std::vector<Seq>{2});
+}
+
+TEST_F(WithheldStrokesTest, OnlyAWriterGetsOneThatArrivesAfterItsRemoval) {
+  start({"me", "ws1"});
+  run(6000);
+  served({subscribe()});
+  core_->readers_may_write = false;
+  served({ConnOpened{2, "viewer"}, Subscribe{2, 9, kDrawing, {}}});
+  served({frame_of("ws1", {StrokeRun{{of_other(1, RangeSet({{kOther, {{2, 3}}}}))}}})});
+  const auto recipients_of_data = [this](Seq seq) {
+    std::vector<ConnId> conns;
+    for (const DeliverStrokes& delivered : all<DeliverStrokes>(turn({frame_of("ws1", {StrokeRun{{recent(seq)}}})}))) {
+      if (!delivered.strokes.at(0)->data.empty()) conns = *delivered.to;
+    }
+    return conns;
+  };
+  EXPECT_EQ(recipients_of_data(2), std::vector<ConnId>{1});
+  auto rights = std::make_shared<Rights>();
+  rights->add("*", Right::read);
+  turn({AccessChanged{1, nullptr, rights}});
+  EXPECT_EQ(recipients_of_data(3), std::vector<ConnId>{});
+  EXPECT_EQ(recipients_of_data(4), (std::vector<ConnId>{1, 2}));
 }
 
 /// The odd numbers, in more ranges than make the set large.

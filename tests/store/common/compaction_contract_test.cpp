@@ -8,6 +8,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -423,6 +424,44 @@ TYPED_TEST(CompactionContract, RandomCompactionsDeleteExactlyWhatWasRemoved) {
         ASSERT_TRUE(same_content(*drawn[origin][i], *expected[i]));
     }
   }
+}
+
+/// Stores that many strokes of kA, and then erases some of them twice. Returns what the last compaction has read.
+std::uint64_t erase_in(DiskStore& store, const Channel& channel, Seq count, bool tells_removed) {
+  std::vector<StrokePtr> strokes;
+  for (Seq seq = 1; seq <= count; ++seq)
+    strokes.push_back(make_stroke(channel, kA, seq));
+  EXPECT_EQ(write(store, chained(strokes)).result, WriteResult::ok);
+  const RangeSet::Ranges erased[] = {{{1, 1}, {1023, 1025}, {count - 20, count - 10}, {count, count}},
+                                     {{count - 21, count - 21}, {count - 9, count - 1}}};
+  Compacted answer;
+  std::uint64_t running_hash = 0;
+  Seq seq = 0;
+  for (const RangeSet::Ranges& ranges : erased) {
+    const Append removal = chained({removing(make_stroke(channel, kB, ++seq), of_a(ranges))}, running_hash);
+    running_hash = removal.items.back().running_hash;
+    EXPECT_EQ(write(store, removal).result, WriteResult::ok);
+    Compact request{9, channel, cursor_of({{kA, count}, {kB, seq}})};
+    if (tells_removed) request.removed = RangeSet({{kA, ranges}, {kB, {{seq, seq}}}});
+    answer = store.compact(request);
+    EXPECT_TRUE(answer.done);
+  }
+  return answer.entries_read;
+}
+
+TYPED_TEST(CompactionContract, WithTheRemovedStrokesGivenTheResultIsTheSameAndTheCostFollowsThem) {
+  const auto gaps_of = [this](const Channel& channel) {
+    std::vector<std::tuple<Seq, Seq, std::uint64_t>> gaps;
+    for (const StrokePtr& entry : this->store().read(read_of(channel)).strokes) {
+      if (entry->gap != nullptr) gaps.emplace_back(entry->gap->first, entry->seq, entry->gap->running_hash);
+    }
+    return gaps;
+  };
+  erase_in(this->store(), "whole", 1500, false);
+  const std::uint64_t cost = erase_in(this->store(), "small", 1500, true);
+  EXPECT_EQ(gaps_of("small"), gaps_of("whole"));
+  EXPECT_EQ(gaps_of("small").size(), 4U);
+  EXPECT_LE(erase_in(this->store(), "large", 15'000, true), 2 * cost);
 }
 
 }  // namespace

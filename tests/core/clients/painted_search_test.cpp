@@ -1,5 +1,5 @@
 // Readers that start at the newest strokes: what they cost, and what happens while their start is being searched.
-// tests/store/common/newest_strokes_test.cpp compares the search with the protocol's rules.
+// tests/core/log/view_test.cpp compares the search with the protocol's rules.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -19,7 +19,7 @@
 #include "store/common/store.h"
 #include "support/painting.h"
 
-namespace inkmesh::newest_starts_test {
+namespace inkmesh::painted_search_test {
 namespace {
 
 const Channel kChat = "chat";
@@ -43,7 +43,7 @@ RangeSet outdating(Seq seq) {
 }
 
 /// A single node. Its store makes up the strokes of earlier processes, and counts the records that it reads.
-class NewestStartsTest : public testing::Test {
+class PaintedSearchTest : public testing::Test {
  protected:
   /// Each origin has a million strokes, whose times are their numbers.
   void start_with(const std::vector<Origin>& origins) {
@@ -141,7 +141,8 @@ class NewestStartsTest : public testing::Test {
     store::Page page(read, done);
     for (const auto& [origin, head] : heads_) {
       if (!read.only.empty() && origin != read.only) continue;
-      for (Seq seq = read.after.at(origin) + 1; seq <= head && !done.more; ++seq) {
+      const Seq last = read.upto.empty() ? head : std::min(head, read.upto.at(origin));
+      for (Seq seq = read.after.at(origin) + 1; seq <= last && !done.more; ++seq) {
         if (origin == kOld && seq == damaged_) {
           done.damaged.push_back({origin, seq});
           break;
@@ -179,7 +180,7 @@ using Places = std::vector<std::string>;
 
 // ---- the cost -------------------------------------------------------------------------------------------------------
 
-TEST_F(NewestStartsTest, TheCostFollowsTheCountAndTheOrigins) {
+TEST_F(PaintedSearchTest, TheCostFollowsTheCountAndTheOrigins) {
   std::vector<Origin> origins;
   for (int node = 10; node < 30; ++node)
     origins.push_back("ws" + std::to_string(node) + "~aaaaaaaa");
@@ -192,7 +193,7 @@ TEST_F(NewestStartsTest, TheCostFollowsTheCountAndTheOrigins) {
   EXPECT_LE(records_, 4 * kLastMax);
 }
 
-TEST_F(NewestStartsTest, AClearedDrawingCostsNothingBeforeItIsCompacted) {
+TEST_F(PaintedSearchTest, AClearedDrawingCostsNothingBeforeItIsCompacted) {
   start_with({kOld});
   publish("", RangeSet({{kOld, {{1, kMillion}}}}));
   EXPECT_EQ(painted(50), Places());
@@ -204,39 +205,32 @@ TEST_F(NewestStartsTest, AClearedDrawingCostsNothingBeforeItIsCompacted) {
   EXPECT_LE(records_, 10U);
 }
 
-TEST_F(NewestStartsTest, FewerStrokesThanAskedForEndTheSearchAtTheRemovedOnes) {
+TEST_F(PaintedSearchTest, FewerStrokesThanAskedForEndTheSearchAtTheRemovedOnes) {
   start_with({kOld});
   publish("", RangeSet({{kOld, {{1, kMillion - 2}}}}));
   EXPECT_EQ(painted(50), (Places{kOld + ":999999", kOld + ":1000000"}));
-  EXPECT_LE(records_, 100U);
+  EXPECT_LE(records_, 110U);
 }
 
-TEST_F(NewestStartsTest, APermanentRemovalDoesNotMakeTheStoreReadTheWholeLog) {
+TEST_F(PaintedSearchTest, APermanentRemovalDoesNotMakeTheStoreReadTheWholeLog) {
   start_with({kOld});
   publish("", RangeSet({{kOld, {{kMillion, kMillion}}}, {"aaaaaaaa~outdated", {{kMillion, kMillion}}}}));
   EXPECT_EQ(painted(1), Places{kOld + ":999999"});
   EXPECT_LE(records_, 20U);
 }
 
-TEST_F(NewestStartsTest, ASearchThroughTooManyRemovalsEndsAtTheFirstStroke) {
+TEST_F(PaintedSearchTest, APlainPageIsFullBehindAnyNumberOfErasedStrokes) {
   start_with({kOld});
-  RangeSet::Ranges every_other;
-  for (Seq seq = 1; seq < 6'000; seq += 2)
-    every_other.push_back({seq, seq});
-  for (int removal = 0; removal < 100; ++removal)
-    publish("", RangeSet({{kOld, every_other}}));
-  records_ = 0;
-  subscribe(1, 1);
-  for (; subscribed_.empty() && !reads_.empty(); reads_.pop_front())
-    turn({reader_.read(reads_.front())});
-  ASSERT_EQ(subscribed_.size(), 1U);
-  EXPECT_TRUE(subscribed_[0].cursor.empty());
-  EXPECT_LE(records_, 30U);
+  publish("", RangeSet({{kOld, {{51, kMillion}}}}));
+  turn({HistoryRequest{1, kChat, newest(50), false, false, true}});
+  run(200);
+  EXPECT_EQ(pages_.at(0).strokes.size(), 50U);
+  EXPECT_LE(records_, 100U);
 }
 
 // ---- during the search ----------------------------------------------------------------------------------------------
 
-TEST_F(NewestStartsTest, StrokesThatComeDuringTheSearchFollow) {
+TEST_F(PaintedSearchTest, StrokesThatComeDuringTheSearchFollow) {
   start_with({kOld});
   subscribe(1, 1);
   ASSERT_EQ(reads_.size(), 1U);
@@ -248,7 +242,7 @@ TEST_F(NewestStartsTest, StrokesThatComeDuringTheSearchFollow) {
   EXPECT_EQ(subscribed_.at(0).cursor, Cursor(Cursor::Map{{kOld, kMillion - 1}}));
 }
 
-TEST_F(NewestStartsTest, ASubscriberThatLeavesOrSubscribesAgainEndsItsSearch) {
+TEST_F(PaintedSearchTest, ASubscriberThatLeavesOrSubscribesAgainEndsItsSearch) {
   start_with({kOld});
   for (ConnId conn = 1; conn <= 10; ++conn)
     subscribe(conn, kLastMax);
@@ -258,10 +252,10 @@ TEST_F(NewestStartsTest, ASubscriberThatLeavesOrSubscribesAgainEndsItsSearch) {
   run(200);
   ASSERT_EQ(subscribed_.size(), 1U);
   EXPECT_EQ(subscribed_[0].id, 2U);
-  EXPECT_LE(records_, 500U);
+  EXPECT_LE(records_, 3100U) << "one window of each search that has begun";
 }
 
-TEST_F(NewestStartsTest, ManySearchesOfOneAddressDoNotDelayAnotherAddress) {
+TEST_F(PaintedSearchTest, ManySearchesOfOneAddressDoNotDelayAnotherAddress) {
   start_with({kOld});
   for (ConnId conn = 1; conn <= 100; ++conn)
     subscribe(conn, 10);
@@ -275,7 +269,7 @@ TEST_F(NewestStartsTest, ManySearchesOfOneAddressDoNotDelayAnotherAddress) {
   EXPECT_LE(place, 5U);
 }
 
-TEST_F(NewestStartsTest, ADamagedRecordIsAwaitedAndThenTheReaderStartsAtTheFirstStroke) {
+TEST_F(PaintedSearchTest, ADamagedRecordIsAwaitedAndThenTheReaderStartsAtTheFirstStroke) {
   start_with({kOld});
   damaged_ = kMillion - 1;
   subscribe(1, 3);
@@ -294,7 +288,7 @@ TEST_F(NewestStartsTest, ADamagedRecordIsAwaitedAndThenTheReaderStartsAtTheFirst
 
 // ---- between the count and the delivery -----------------------------------------------------------------------------
 
-TEST_F(NewestStartsTest, ARemovalAfterTheCountFollowsLive) {
+TEST_F(PaintedSearchTest, ARemovalAfterTheCountFollowsLive) {
   start_with({kOld});
   subscribe(1, 3);
   publish("", erasing(kMillion));
@@ -305,7 +299,7 @@ TEST_F(NewestStartsTest, ARemovalAfterTheCountFollowsLive) {
   EXPECT_EQ(painting::drawing(got_[1]).size(), 2U);
 }
 
-TEST_F(NewestStartsTest, LaterStrokesOfAnotherOriginDoNotBlockTheReplay) {
+TEST_F(PaintedSearchTest, LaterStrokesOfAnotherOriginDoNotBlockTheReplay) {
   start_with({kOld});
   subscribe(1, 3);
   for (int stroke = 0; stroke < 3; ++stroke)
@@ -315,7 +309,7 @@ TEST_F(NewestStartsTest, LaterStrokesOfAnotherOriginDoNotBlockTheReplay) {
   EXPECT_EQ(got_[1].size(), 6U);
 }
 
-TEST_F(NewestStartsTest, ACountedStrokeThatBecomesAGapMakesTheFirstLiveIncomplete) {
+TEST_F(PaintedSearchTest, ACountedStrokeThatBecomesAGapMakesTheFirstLiveIncomplete) {
   start_with({kOld});
   subscribe(1, 3);
   answer_read();
@@ -327,56 +321,35 @@ TEST_F(NewestStartsTest, ACountedStrokeThatBecomesAGapMakesTheFirstLiveIncomplet
   EXPECT_TRUE(lives_[1].complete);
 }
 
-TEST_F(NewestStartsTest, TheNewVersionOfAShapeThatBecomesAGapComesBeforeLive) {
+TEST_F(PaintedSearchTest, APageEndsWhereItsCountBeganHoweverMuchIsErased) {
   start_with({kOld});
-  subscribe(1, 3);
+  for (const bool may_write : {true, false}) {
+    core_->readers_may_write = may_write;
+    pages_.clear();
+    turn({HistoryRequest{1, kChat, newest(10)}});
+    std::size_t reads = 0;
+    for (; pages_.empty() && !reads_.empty(); ++reads) {
+      publish("", RangeSet({{kOld, {{kMillion - 50 * (op_ + 1), kMillion}}}}));
+      answer_read();
+    }
+    EXPECT_EQ(reads, 2U);
+    EXPECT_TRUE(pages_.at(0).complete);
+    EXPECT_EQ(painting::drawing(pages_[0].strokes).size(), 10U);
+  }
+}
+
+TEST_F(PaintedSearchTest, ACountedStrokeThatBecomesAGapMakesThePageIncomplete) {
+  start_with({kOld});
+  turn({HistoryRequest{1, kChat, newest(3)}});
   answer_read();
-  RangeSet replaced = outdating(kMillion);
-  replaced.add("shape~replaced", {1, 1});
-  publish("1", replaced);
+  publish("", outdating(kMillion));
   run(200);
-  ASSERT_EQ(lives_.size(), 1U);
-  EXPECT_TRUE(lives_[0].complete);
-  EXPECT_EQ(painted_at(lives_[0]), 3U);
-}
-
-TEST_F(NewestStartsTest, APageIsSearchedAgainAfterARemoval) {
-  start_with({kOld});
-  Seq newest_seq = kMillion;
-  for (const auto removal_of : {erasing, outdating}) {
-    turn({HistoryRequest{1, kChat, newest(3)}});
-    publish("", removal_of(newest_seq--));
-    run(200);
-    EXPECT_TRUE(pages_.back().complete);
-    EXPECT_EQ(painting::drawing(pages_.back().strokes).size(), 3U);
-  }
-  EXPECT_EQ(pages_.size(), 2U);
-}
-
-TEST_F(NewestStartsTest, APageGetsSpareStrokesWhileSomebodyKeepsErasing) {
-  start_with({kOld});
-  turn({HistoryRequest{1, kChat, newest(10)}});
-  for (Seq seq = kMillion; pages_.empty() && !reads_.empty(); --seq) {
-    publish("", erasing(seq));
-    answer_read();
-  }
-  EXPECT_TRUE(pages_.at(0).complete);
-  EXPECT_GE(painting::drawing(pages_[0].strokes).size(), 10U);
-}
-
-TEST_F(NewestStartsTest, APageIsIncompleteIfErasingOutrunsEverySearch) {
-  start_with({kOld});
-  turn({HistoryRequest{1, kChat, newest(1)}});
-  for (Seq seq = kMillion; pages_.empty() && !reads_.empty(); seq -= 50) {
-    publish("", RangeSet({{kOld, {{seq - 49, seq}}}}));
-    answer_read();
-  }
   EXPECT_FALSE(pages_.at(0).complete);
 }
 
 // ---- history pages --------------------------------------------------------------------------------------------------
 
-TEST_F(NewestStartsTest, FurtherPagesGoByTheCursor) {
+TEST_F(PaintedSearchTest, FurtherPagesGoByTheCursor) {
   start_with({kOld});
   turn({HistoryRequest{1, kChat, newest(1500)}});
   run(200);
@@ -388,7 +361,7 @@ TEST_F(NewestStartsTest, FurtherPagesGoByTheCursor) {
   EXPECT_EQ(pages_[0].strokes.size() + pages_[1].strokes.size(), 1500U);
 }
 
-TEST_F(NewestStartsTest, APageWithRemovedStrokesStartsAtTheTimeOfTheOldestStroke) {
+TEST_F(PaintedSearchTest, APageWithRemovedStrokesStartsAtTheTimeOfTheOldestStroke) {
   start_with({kOld});
   turn({HistoryRequest{1, kChat, newest(5), false, true}});
   ASSERT_EQ(reads_.size(), 1U);
@@ -399,4 +372,4 @@ TEST_F(NewestStartsTest, APageWithRemovedStrokesStartsAtTheTimeOfTheOldestStroke
 }
 
 }  // namespace
-}  // namespace inkmesh::newest_starts_test
+}  // namespace inkmesh::painted_search_test
