@@ -27,7 +27,8 @@ std::optional<ClientNames> names_of(const Access& access, const ClientName& give
   std::optional<ClientName> plain = full_name(access, given);
   if (!plain) return std::nullopt;
   ClientNames names{std::move(*plain)};
-  if (!is_guest(access)) return names;
+  // Servers of Socket.IO find each other by their names in presence. No hash begins so.
+  if (!is_guest(access) || starts_with(given, "socketio:")) return names;
   names.other = full_name(access, hashed_name(given)).value();
   if (hashes) std::swap(names.name, names.other);
   return names;

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "model/gaps.h"
+#include "model/idempotency_keys.h"
+#include "model/mix.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
@@ -16,6 +18,11 @@ constexpr std::size_t kWatchedPairsMax = 4000;
 constexpr std::size_t kOrphansPerRemoval = 500;
 
 }  // namespace
+
+Op op_after_clash(Op op, std::uint64_t hash) {
+  // Above the ops of counters and clocks, and far enough below kNumberMax for a client that continues after its highest op.
+  return Op{1} << 52U | mix(mix(op) ^ hash) >> 13U;
+}
 
 void Duplicates::Copy::apply(const RangeSet& removes) {
   if (names_any(removes, origin, seqs)) removal = std::max(removal, Removal::plain);
@@ -33,6 +40,11 @@ bool Duplicates::apply(const RangeSet& removes) {
   open_.add(removes);
   unproven_ = unproven_.without(removes);
   RangeSet::Entries orphans = unproven_.entries();
+  const auto is_named = [&removes](const Clash& clash) {
+    return removes.has(clash.origin, clash.seq) || is_forgotten(removes, clash.origin, clash.seq);
+  };
+  clashes_.erase(std::remove_if(clashes_.begin(), clashes_.end(), is_named), clashes_.end());
+  has_clashing_orphan_ = false;
   std::size_t watched = 0;
   for (Pair& pair : std::exchange(pairs_, {})) {
     pair.stroke.apply(removes);
@@ -40,11 +52,27 @@ bool Duplicates::apply(const RangeSet& removes) {
     if (pair.stroke.removal >= Removal::outdated) continue;
     const bool is_orphan = pair.needed() != Removal::none;
     if (is_orphan) orphans.emplace_back(pair.stroke.origin, RangeSet::Ranges{pair.stroke.seqs});
+    has_clashing_orphan_ = has_clashing_orphan_ ||
+                           (is_orphan && pair.is_clash && !orphans_.has(pair.stroke.origin, pair.stroke.seqs.first));
     if (is_orphan || ++watched <= kWatchedPairsMax) pairs_.push_back(std::move(pair));
   }
   is_partial_ = is_partial_ || watched > kWatchedPairsMax;
   const RangeSet before = std::exchange(orphans_, RangeSet(std::move(orphans)));
   return !(before == orphans_);
+}
+
+bool Duplicates::has_clash(std::string_view client, Op new_op) const {
+  return std::any_of(clashes_.begin(), clashes_.end(),
+                     [&](const Clash& clash) { return clash.new_op == new_op && clash.client == client; });
+}
+
+bool Duplicates::settle(std::string_view client, Op new_op) {
+  const auto left = std::remove_if(clashes_.begin(), clashes_.end(), [&](const Clash& clash) {
+    return clash.new_op == new_op && clash.client == client;
+  });
+  const bool has_ended = left != clashes_.end();
+  clashes_.erase(left, clashes_.end());
+  return has_ended;
 }
 
 RangeSet Duplicates::next_removal() const {
@@ -76,7 +104,9 @@ bool Duplicates::has_copy(std::string_view origin, Seq seq, const Test& test) co
   const std::pair<std::string_view, Seq> key(origin, seq);
   auto pair = std::partition_point(pairs_.begin(), pairs_.end(), [&](const Pair& one) { return key_of(one) < key; });
   for (; pair != pairs_.end() && key_of(*pair) == key; ++pair) {
-    if (test(pair->other)) return true;
+    // Only the later stroke of a clash is published again, so a reader that has got it first still needs the earlier one.
+    const bool is_first = std::tie(pair->stroke.ts, pair->stroke.origin) < std::tie(pair->other.ts, pair->other.origin);
+    if (!(pair->is_clash && is_first) && test(pair->other)) return true;
   }
   return false;
 }
@@ -98,7 +128,8 @@ void DuplicateFinder::add(const Stroke& entry) {
   shapes_.add(entry);
   const NumberRange seqs{first_seq(entry), entry.seq};
   if (has_op(entry) && !entry.data.empty())
-    clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, entry.ts, false});
+    clients_[entry.client][entry.origin].push_back(
+        {{entry.op, entry.op}, seqs, entry.ts, false, data_hash(entry.data)});
   if (entry.gap == nullptr || is_lost(entry)) return;
   removed_.add(entry.origin, seqs);
   gaps_.push_back({entry.origin, seqs, entry.gap->ops.to_bytes()});
@@ -106,11 +137,13 @@ void DuplicateFinder::add(const Stroke& entry) {
 
 void DuplicateFinder::add_ops(const PackedGap& gap) {
   const RangeSet unpacked = RangeSet::from_bytes(gap.ops).value();
+  const bool is_expired = gap.seqs.last <= expired_upto(removed_, gap.origin);
   for (const auto& [client, ranges] : unpacked.entries()) {
     const auto known = clients_.find(client);
     if (known == clients_.end()) continue;
-    for (const NumberRange& ops : ranges)
-      known->second[gap.origin].push_back({ops, gap.seqs, 0, true});
+    for (const NumberRange& ops : ranges) {
+      if (!is_expired || !is_of_key(client, ops.first)) known->second[gap.origin].push_back({ops, gap.seqs, 0, true});
+    }
   }
 }
 
@@ -118,21 +151,46 @@ void DuplicateFinder::add_removes(const RangeSet& removes) {
   add_removed_strokes(removes, removed_);
 }
 
-void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
-  struct Place {
-    Op op = 0;
-    const Origin* origin = nullptr;
-    Seq seq = 0;
-    TimeUs ts = 0;
-  };
+std::vector<DuplicateFinder::Place> DuplicateFinder::strokes_by_op(const ByOrigin& of_client) {
   std::vector<Place> strokes;
   for (const auto& [origin, entries] : of_client) {
     for (const Entry& entry : entries) {
-      if (!entry.is_gap) strokes.push_back({entry.ops.first, &origin, entry.seqs.first, entry.ts});
+      if (!entry.is_gap) strokes.push_back({entry.ops.first, &origin, entry.seqs.first, entry.ts, entry.hash});
     }
   }
+  std::stable_sort(strokes.begin(), strokes.end(), [](const Place& a, const Place& b) { return a.op < b.op; });
+  return strokes;
+}
+
+void DuplicateFinder::add_clashes(const ClientName& client, const ByOrigin& of_client,
+                                  const std::vector<Place>& same_op, const RangeSet& gone, Duplicates& found) {
+  const auto is_permanently_gone = [&gone](const Place& place) { return is_forgotten(gone, *place.origin, place.seq); };
+  const auto is_gone = [&](const Place& place) {
+    return gone.has(*place.origin, place.seq) || is_permanently_gone(place);
+  };
+  const Place& first = *std::min_element(same_op.begin(), same_op.end(), [](const Place& a, const Place& b) {
+    return std::tie(a.ts, *a.origin) < std::tie(b.ts, *b.origin);
+  });
+  // Readers draw the first stroke until another one is erased. A permanent removal of that may come from a node, as for an orphan.
+  const bool draws_first = std::none_of(same_op.begin(), same_op.end(), [&](const Place& place) {
+    return is_gone(place) && !is_permanently_gone(place);
+  });
+  for (const Place& stroke : same_op) {
+    const auto removes_it = [&](const Place& copy) { return copy.hash == stroke.hash && is_gone(copy); };
+    if ((draws_first && stroke.hash == first.hash) || std::any_of(same_op.begin(), same_op.end(), removes_it)) continue;
+    const Op new_op = op_after_clash(stroke.op, stroke.hash);
+    const auto has_new_op = [new_op](const auto& of_origin) {
+      return std::any_of(of_origin.second.begin(), of_origin.second.end(), [new_op](const Entry& entry) {
+        return entry.ops.first <= new_op && new_op <= entry.ops.last;
+      });
+    };
+    if (!found.has_clash(client, new_op) && std::none_of(of_client.begin(), of_client.end(), has_new_op))
+      found.clashes_.push_back({*stroke.origin, stroke.seq, client, new_op});
+  }
+}
+
+void DuplicateFinder::add_pairs(const ByOrigin& of_client, const std::vector<Place>& strokes, Duplicates& found) {
   const auto by_op = [](const Place& a, const Place& b) { return a.op < b.op; };
-  std::stable_sort(strokes.begin(), strokes.end(), by_op);
   const auto has_stroke = [&](const Origin& origin, Op op) {
     const auto same = std::equal_range(strokes.begin(), strokes.end(), Place{op}, by_op);
     return std::any_of(same.first, same.second, [&](const Place& place) { return place.origin == &origin; });
@@ -143,8 +201,9 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
       for (; stroke != strokes.end() && stroke->op <= other.ops.last; ++stroke) {
         // A stroke of the history is more exact than its gap.
         if (stroke->origin == &origin || (other.is_gap && has_stroke(origin, stroke->op))) continue;
-        found.pairs_.push_back(
-            {{*stroke->origin, {stroke->seq, stroke->seq}, stroke->ts}, {origin, other.seqs, other.ts}});
+        found.pairs_.push_back({{*stroke->origin, {stroke->seq, stroke->seq}, stroke->ts},
+                                {origin, other.seqs, other.ts},
+                                !other.is_gap && other.hash != stroke->hash});
       }
     }
   }
@@ -154,12 +213,20 @@ Duplicates DuplicateFinder::finish() {
   for (const PackedGap& gap : gaps_)
     add_ops(gap);
   Duplicates found;
-  for (const auto& [client, by_origin] : clients_) {
-    if (by_origin.size() > 1) add_pairs(by_origin, found);
-  }
   UnprovenFinder::Found unproven = unproven_.finish(removed_);
   found.unproven_ = std::move(unproven.removes);
   found.unproven_.add(shapes_.removal_of_finished(removed_));
+  RangeSet gone = found.unproven_;
+  gone.add(removed_);
+  for (const auto& [client, by_origin] : clients_) {
+    if (by_origin.size() < 2) continue;
+    const std::vector<Place> strokes = strokes_by_op(by_origin);
+    add_pairs(by_origin, strokes, found);
+    for (auto begin = strokes.begin(), end = begin; begin != strokes.end(); begin = end) {
+      end = std::find_if(begin, strokes.end(), [begin](const Place& place) { return place.op != begin->op; });
+      if (end - begin > 1) add_clashes(client, by_origin, {begin, end}, gone, found);
+    }
+  }
   found.apply(removed_);
   std::stable_sort(found.pairs_.begin(), found.pairs_.end(), [](const auto& a, const auto& b) {
     return std::tie(a.stroke.origin, a.stroke.seqs.first) < std::tie(b.stroke.origin, b.stroke.seqs.first);

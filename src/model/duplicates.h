@@ -10,6 +10,10 @@
 //
 // A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them.
 //
+// Strokes with one op and different data are a clash: two nodes have accepted them before either knew of the other. Readers take them for
+// duplicates, and would lose an acknowledged stroke. So each stroke that they would not draw is published again with the op of
+// op_after_clash(), before it is removed as an orphan (core/clients/clashes.h).
+//
 // A stroke that a removal lists only as unproven is an orphan too (unproven_removals.h), and so is a version of a finished shape (shapes.h).
 #pragma once
 
@@ -29,19 +33,36 @@
 
 namespace inkmesh::core {
 
+/// The same at all nodes. `hash`: data_hash() of the stroke's data alone, because two attempts of one publish can differ in `removes`.
+Op op_after_clash(Op op, std::uint64_t hash);
+
 /// The duplicates of one channel whose data can still be read.
 class Duplicates {
  public:
+  /// A stroke that has to be published again.
+  struct Clash {
+    Origin origin;
+    Seq seq = 0;
+    ClientName client;
+    Op new_op = 0;
+  };
+
   /// Applies the `removes` of a stored stroke or gap. Returns true if orphans() has changed.
   bool apply(const RangeSet& removes);
 
   bool empty() const {
-    return pairs_.empty() && unproven_.empty() && !is_partial_;
+    return pairs_.empty() && unproven_.empty() && clashes_.empty() && !is_partial_;
   }
-  /// True if there are too many pairs to watch. apply() then misses orphans, so each removal needs a new search.
-  bool is_partial() const {
-    return is_partial_;
+  /// True if apply() may have missed something: there are too many pairs to watch, or a stroke of a clash has become an orphan.
+  bool needs_search() const {
+    return is_partial_ || has_clashing_orphan_;
   }
+  const std::vector<Clash>& clashes() const {
+    return clashes_;
+  }
+  bool has_clash(std::string_view client, Op new_op) const;
+  /// The store has a stroke with this op. Returns true if that ends a clash.
+  bool settle(std::string_view client, Op new_op);
   /// The strokes that need a removal, by origin.
   const RangeSet& orphans() const {
     return orphans_;
@@ -74,6 +95,7 @@ class Duplicates {
   struct Pair {
     Copy stroke;  ///< never a gap
     Copy other;
+    bool is_clash = false;
 
     /// How `stroke` has yet to be removed.
     Removal needed() const;
@@ -87,7 +109,9 @@ class Duplicates {
   RangeSet unproven_;        ///< the `removes` that unproven removals and finished shapes still need
   OpenRanges open_;
   RangeSet orphans_;
+  std::vector<Clash> clashes_;
   bool is_partial_ = false;
+  bool has_clashing_orphan_ = false;
 };
 
 /// Finds the duplicates among all entries of a channel. It takes 150 bytes for each stroke, and 350 for each client with strokes.
@@ -112,6 +136,15 @@ class DuplicateFinder {
     NumberRange seqs;
     TimeUs ts = 0;
     bool is_gap = false;
+    std::uint64_t hash = 0;  ///< of a stroke's data
+  };
+  /// A stroke of a client.
+  struct Place {
+    Op op = 0;
+    const Origin* origin = nullptr;
+    Seq seq = 0;
+    TimeUs ts = 0;
+    std::uint64_t hash = 0;
   };
   using ByOrigin = std::map<Origin, std::vector<Entry>>;
 
@@ -123,7 +156,12 @@ class DuplicateFinder {
   };
 
   void add_ops(const PackedGap& gap);
-  static void add_pairs(const ByOrigin& of_client, Duplicates& found);
+  /// `strokes`: of the client, by op.
+  static void add_pairs(const ByOrigin& of_client, const std::vector<Place>& strokes, Duplicates& found);
+  /// `same_op`: all strokes with one op. `gone`: the strokes that are removed, or will be.
+  static void add_clashes(const ClientName& client, const ByOrigin& of_client, const std::vector<Place>& same_op,
+                          const RangeSet& gone, Duplicates& found);
+  static std::vector<Place> strokes_by_op(const ByOrigin& of_client);
 
   std::map<ClientName, ByOrigin> clients_;
   std::vector<PackedGap> gaps_;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
@@ -97,7 +98,8 @@ bool is_lost(const Stroke& stroke) {
 }
 
 bool is_gap_of(const Stroke& entry, const Stroke& stroke) {
-  return entry.gap != nullptr && (!has_op(stroke) || is_lost(entry) || entry.gap->ops.has(stroke.client, stroke.op));
+  const bool may_lack_op = !has_op(stroke) || is_lost(entry) || is_of_key(stroke.client, stroke.op);
+  return entry.gap != nullptr && (may_lack_op || entry.gap->ops.has(stroke.client, stroke.op));
 }
 
 StrokePtr part_of_gap(const Stroke& whole, Seq first, Seq last, std::shared_ptr<const RangeSet> removes) {

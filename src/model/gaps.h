@@ -23,7 +23,7 @@ constexpr std::uint64_t kUnknownHash = UINT64_MAX;
 
 /// The gap in place of one stroke that is damaged at this node, and of which no node has a copy. `ts`: of the stroke before it.
 StrokePtr lost_gap(const Channel& channel, const Origin& origin, Seq seq, TimeUs ts);
-/// True for the result of lost_gap(). Every other gap has removals or ops.
+/// True for the result of lost_gap(). Every other gap has removals, ops or a running hash.
 bool is_lost(const Stroke& stroke);
 
 /// True if `entry`, which a log has under the stroke's number, is a gap that has replaced this very stroke. After a fork it may have

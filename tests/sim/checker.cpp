@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/deleted_channels.h"
+#include "model/duplicates.h"
 #include "model/removal_marks.h"
 #include "model/shapes.h"
 #include "places.h"
@@ -80,7 +81,15 @@ std::vector<std::pair<Origin, Seq>> Checker::named_strokes() const {
 // ---- events
 
 void Checker::published(const Channel& channel, const ClientName& client, Op op, const Sent& sent) {
-  channels_[channel].sent.try_emplace({client, op}, sent);
+  ChannelRecord& record = channels_[channel];
+  const auto [first, is_new] = record.sent.try_emplace({client, op}, sent);
+  if (is_new || first->second.data == sent.data) return;
+  record.clashing.emplace(first->first, sent);
+  // Nodes may publish either of the two again.
+  for (const std::string& data : {first->second.data, sent.data}) {
+    if (!data.empty())
+      record.clashing.emplace(std::pair(client, core::op_after_clash(op, data_hash(data))), Sent{data, nullptr});
+  }
 }
 
 bool Checker::same(const Stroke& a, const Stroke& b) const {
@@ -95,9 +104,12 @@ bool Checker::same_removes(const Stroke& stroke, const std::shared_ptr<const Ran
 void Checker::check_new(const ChannelRecord& record, const Stroke& stroke) {
   if (has_op(stroke)) {
     const auto sent = record.sent.find({stroke.client, stroke.op});
-    if (sent == record.sent.end()) {
+    const auto [begin, end] = record.clashing.equal_range({stroke.client, stroke.op});
+    const bool clashes =
+        std::any_of(begin, end, [&stroke](const auto& other) { return is_as_sent(stroke, other.second); });
+    if (!clashes && sent == record.sent.end()) {
       violation(stroke.channel, "no client published " + name_of(stroke));
-    } else if (stroke.client != kLiar && !is_as_sent(stroke, sent->second)) {
+    } else if (!clashes && stroke.client != kLiar && !is_as_sent(stroke, sent->second)) {
       violation(stroke.channel, name_of(stroke) + " has other data than was published");
     }
   }

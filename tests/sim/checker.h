@@ -44,7 +44,7 @@ class Checker {
 
   // ---- events ------------------------------------------------------------------------------------------------
 
-  /// A client publishes an op for the first time.
+  /// A client publishes this content with the op for the first time.
   void published(const Channel& channel, const ClientName& client, Op op, const Sent& sent);
   /// A client asks a node to remove the stroke with that op.
   void removal_asked(const Channel& channel, const ClientName& client, Op op) {
@@ -103,6 +103,7 @@ class Checker {
   };
   struct ChannelRecord {
     std::map<std::pair<ClientName, Op>, Sent> sent;
+    std::multimap<std::pair<ClientName, Op>, Sent> clashing;  ///< later publishes of an op in `sent` with other data
     std::map<Origin, std::vector<StrokePtr>, std::less<>> strokes;  ///< by seq - 1; nullptr: never observed
     RangeSet removed;                                               ///< the strokes that any of them removes
     std::vector<Acked> acked;                                       ///< in order of time

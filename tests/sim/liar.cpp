@@ -22,6 +22,12 @@ bool Liar::is_open(NodeIndex node) const {
   return at.up() && at.starts() == connections_[node].starts && at.server().is_open(connections_[node].conn);
 }
 
+void Liar::receive(std::uint64_t /*session*/, const Effect& effect) {
+  const auto* const ack = std::get_if<SendAck>(&effect);
+  if (ack != nullptr && ack->removed && retries_.count(ack->id) == 0)
+    world_.checker().violation(ack->channel, "a publish that is no retry is acknowledged as removed");
+}
+
 void Liar::end_token() {
   for (NodeIndex node = 0; node < world_.size(); ++node) {
     if (is_open(node)) world_.node(node).server().close(connections_[node].conn);
@@ -47,6 +53,7 @@ void Liar::act() {
     Publish publish = false_publish(channel);
     publish.conn = conn;
     publish.id = ++last_request_;
+    if (publish.retry) retries_.insert(publish.id);
     node.feed(std::move(publish));
   }
 }
@@ -135,7 +142,7 @@ Publish Liar::false_publish(const Channel& channel) {
   publish.client = kLiar;
   ++last_op_;
   publish.op = random_.pick(std::vector<Op>{last_op_, last_op_, random_.between(1, last_op_), kNumberMax - last_op_});
-  if (random_.chance(300)) publish.data = "{}";
+  if (random_.chance(300)) publish.data = last_op_ % 2 == 0 ? "{}" : "[]";
   publish.removes = std::make_shared<const RangeSet>(false_removes(channel));
   world_.checker().published(channel, kLiar, publish.op, {publish.data, publish.removes});
   return publish;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "random.h"
@@ -23,7 +24,7 @@ class Liar : public ServerUser {
   SimUs us_per_kib() const override {
     return 0;
   }
-  void receive(std::uint64_t /*session*/, const Effect& /*effect*/) override {}
+  void receive(std::uint64_t session, const Effect& effect) override;
   void lost(std::uint64_t /*session*/) override {}
 
  private:
@@ -48,6 +49,7 @@ class Liar : public ServerUser {
   Random random_;
   std::vector<Connection> connections_;  ///< by node
   RequestId last_request_ = 0;
+  std::set<RequestId> retries_;
   Op last_op_ = 0;
 };
 

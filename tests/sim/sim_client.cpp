@@ -191,10 +191,18 @@ void SimClient::on(const SendSubscribed& subscribed) {
   subscription.seen = subscribed.cursor;
 }
 
-/// A cursor of this channel may be refused only for a stroke that the node lacks, and whose origin has ended.
+/// A cursor of this channel may be refused only for a stroke that the node lacks, and whose origin has ended or left the cluster.
 void SimClient::start_over(const Channel& channel, Subscription& subscription) {
+  const SimNode& at = *wiring_.nodes[node_];
+  const auto is_listed = [&at](const NodeId& id) {
+    if (!at.up()) return true;
+    const std::vector<NodeId>& listed = at.core().list_in_force().nodes;
+    return std::find(listed.begin(), listed.end(), id) != listed.end();
+  };
   const auto is_past_end = [&](const auto& entry) {
-    const auto runs = [&entry](const auto& node) { return node->up() && node->origin() == entry.first; };
+    const auto runs = [&](const auto& node) {
+      return node->up() && node->origin() == entry.first && is_listed(node->id());
+    };
     return subscription.at_resume.at(entry.first) < entry.second &&
            std::none_of(wiring_.nodes.begin(), wiring_.nodes.end(), runs);
   };
@@ -392,6 +400,11 @@ void SimClient::on(const SendError& error) {
                        error.code == ErrorCode::rate_limited;
   const auto pending = outbox_.find(op);
   if (!passing) {
+    // Another client with its name has used the op first.
+    if (error.code == ErrorCode::op_reused && wiring_.checker.channels().at(channel).clashing.count({name_, op}) != 0) {
+      outbox_.erase(op);
+      return;
+    }
     if (op == 0 || pending != outbox_.end()) violation(channel, "error " + sim::describe(error.code));
     return;
   }

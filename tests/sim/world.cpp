@@ -10,6 +10,7 @@
 #include "core/cluster/cluster_map.h"
 #include "describe.h"
 #include "inkmesh/core_status.h"
+#include "model/duplicates.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 
@@ -329,6 +330,28 @@ std::set<std::pair<ClientName, Op>> World::lost_ops(const Checker::ChannelRecord
   return lost;
 }
 
+/// Of the stored strokes with one op, the first is drawn. Each one with other data must have been published again.
+void World::check_clashes(const Channel& channel, const Checker::ChannelRecord& record) {
+  if (record.clashing.empty()) return;
+  const Cursor all = checker_.stored(channel);
+  std::set<std::pair<ClientName, Op>> gone = removed_ops(record, all, record.removed);
+  gone.merge(lost_ops(record));
+  for (auto [op, copies] : record.copies) {
+    const auto is_lost = [&all](const StrokePtr& copy) { return copy->seq > all.at(copy->origin); };
+    copies.erase(std::remove_if(copies.begin(), copies.end(), is_lost), copies.end());
+    if (copies.empty() || gone.count(op) != 0) continue;
+    const StrokePtr first = *std::min_element(copies.begin(), copies.end(), [](const StrokePtr& a, const StrokePtr& b) {
+      return std::tie(a->ts, a->origin) < std::tie(b->ts, b->origin);
+    });
+    for (const StrokePtr& copy : copies) {
+      const Op new_op = core::op_after_clash(copy->op, data_hash(copy->data));
+      if (copy->data != first->data && record.copies.count({copy->client, new_op}) == 0)
+        checker_.violation(channel,
+                           copy->origin + ":" + std::to_string(copy->seq) + " is hidden by other data with its op");
+    }
+  }
+}
+
 /// Each client that began with the whole channel shows all strokes that were sent and not removed.
 void World::check_pictures(const Channel& channel, const Checker::ChannelRecord& record) {
   const Cursor all = checker_.stored(channel);
@@ -557,6 +580,7 @@ void World::check_end() {
     check_disks(channel, record);
     check_acked(channel, record);
     check_pictures(channel, record);
+    check_clashes(channel, record);
   }
 }
 

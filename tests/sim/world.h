@@ -174,6 +174,7 @@ class World {
                                                          const RangeSet& removes);
   /// The ops of strokes that were damaged on all disks.
   static std::set<std::pair<ClientName, Op>> lost_ops(const Checker::ChannelRecord& record);
+  void check_clashes(const Channel& channel, const Checker::ChannelRecord& record);
   void check_pictures(const Channel& channel, const Checker::ChannelRecord& record);
 
   const Options options_;

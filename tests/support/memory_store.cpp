@@ -7,6 +7,7 @@
 
 #include "model/drawing_size.h"
 #include "model/gaps.h"
+#include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::store {
@@ -430,7 +431,9 @@ Compacted MemoryStore::compact_records(const Compact& compact) {
     Records& records = channel.origins.at(origin);
     Records now;
     std::uint64_t running_hash = 0;
-    const Strokes left = core::compacted(old, removed, running_hash);
+    const Strokes left =
+        core::compacted_without_old_keys(old, removed, channel.forgotten, compact, running_hash, answer);
+    if (compact.keys_since != 0) channel.removed_ops = channel.removed_ops.without(core::forgotten_ops(old, left));
     expiry.add(left);
     for (const StrokePtr& stroke : left) {
       const std::uint64_t hash = records[place_of(records, stroke->seq)].running_hash;
@@ -506,8 +509,8 @@ void MemoryStore::find_duplicates(const ChannelRecords& channel, const RangeSet&
   }
   const auto is_removed = [&](const Stroke* stroke) { return removed.has(stroke->origin, stroke->seq); };
   for (const auto& [op, strokes] : by_op) {
-    const bool any =
-        channel.removed_ops.has(op.first, op.second) || std::any_of(strokes.begin(), strokes.end(), is_removed);
+    const bool any = (channel.removed_ops.has(op.first, op.second) && !core::is_of_key(op.first, op.second)) ||
+                     std::any_of(strokes.begin(), strokes.end(), is_removed);
     for (const Stroke* stroke : strokes) {
       if (any && !is_removed(stroke) && !stroke->data.empty())
         duplicates.add(stroke->origin, {stroke->seq, stroke->seq});

@@ -67,7 +67,9 @@ bool Orphans::may_serve(ChannelLog& log) {
 bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
   if (!log.watches_duplicates()) return true;
   // The store finds a repeated op when it commits the stroke.
-  if (may_serve(log) && log.committed().covers(heads) && log.view.duplicates.orphans().empty()) return true;
+  const Duplicates& found = log.view.duplicates;
+  if (may_serve(log) && log.committed().covers(heads) && found.orphans().empty() && found.clashes().empty())
+    return true;
   awaited_.emplace(&log);
   return false;
 }
@@ -96,8 +98,10 @@ void Orphans::tick() {
 // ---- removals -------------------------------------------------------------------------------------------------------
 
 void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<Channel>& duplicates) {
-  for (const Channel& channel : duplicates)
+  for (const Channel& channel : duplicates) {
     logs_.at(channel).suspect_view();
+    if (valid_client_channel(channel)) logs_.at(channel).view.search.is_wanted = true;
+  }
   std::set<ChannelRef> changed;
   for (const ChannelLogs::Appended& appended : strokes) {
     ChannelLog& log = *appended.log;
@@ -107,11 +111,12 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
     if (ts <= log.view.duplicates.open().until()) log.suspect_view();
     if (state.is_running) state.oldest_meanwhile = std::min(state.oldest_meanwhile, ts);
     note_shapes(log, *appended.stroke);
+    if (log.view.duplicates.settle(appended.stroke->client, appended.stroke->op)) changed.emplace(&log);
     if (const auto removes = credible_removes(*appended.stroke)) {
       note_unproven(log, *removes);
       if (state.is_running) state.removed_meanwhile.push_back(removes);
       if (log.view.duplicates.apply(*removes)) changed.emplace(&log);
-      if (log.view.duplicates.is_partial()) log.suspect_view();
+      if (log.view.duplicates.needs_search()) log.suspect_view();
       // Both copies may have been removed long ago, so that only the history has them.
       if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged)) log.suspect_view();
     }
@@ -125,9 +130,12 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
 }
 
 void Orphans::remove(ChannelLog& log) {
-  if (log.view.duplicates.orphans().empty() || log.view.search.is_running) return;
+  const Duplicates& found = log.view.duplicates;
+  if ((found.orphans().empty() && found.clashes().empty()) || log.view.search.is_running) return;
   log.view.search.remove_again_ms = turn_.ms() + kRemoveAgainMs;
-  if (publisher_.takes_removals()) publisher_.publish_removal(log, log.view.duplicates.next_removal());
+  if (!publisher_.takes_removals()) return;
+  if (!found.clashes().empty()) return clashes_.publish(log);
+  publisher_.publish_removal(log, found.next_removal());
 }
 
 // ---- the search -----------------------------------------------------------------------------------------------------

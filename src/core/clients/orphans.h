@@ -16,7 +16,8 @@
 // it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, at a permanent removal, and
 // while a removal waits for its strokes.
 //
-// Readers that get no duplicates use the same search, also in a drawing without removals: see ViewSearch::is_wanted.
+// Readers that get no duplicates use the same search, also in a drawing without removals: see ViewSearch::is_wanted. So does a
+// drawing whose store has reported an op twice, because the two strokes may be a clash (clashes.h).
 #pragma once
 
 #include <cstddef>
@@ -26,6 +27,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/clashes.h"
 #include "core/clients/publish.h"
 #include "core/log/basics.h"
 #include "model/duplicates.h"
@@ -34,11 +36,15 @@ namespace inkmesh::core {
 
 class Orphans : Basics {
  public:
-  Orphans(const Basics& basics, Publisher& publisher) : Basics(basics), publisher_(publisher) {}
+  Orphans(const Basics& basics, Publisher& publisher)
+      : Basics(basics), publisher_(publisher), clashes_(basics, publisher, [this](ChannelLog& log) {
+          remove(log);
+          notify(log);
+        }) {}
 
   /// True if readers may get the channel's strokes. Otherwise take_awaited() names the channel later.
   bool may_serve(ChannelLog& log);
-  /// True if the strokes up to `heads` have been checked and no orphan is left. Otherwise take_awaited() names the channel later.
+  /// True if the strokes up to `heads` have been checked and no orphan or clash is left. Otherwise take_awaited() names the channel later.
   bool may_complete(ChannelLog& log, const Cursor& heads);
   /// True if the store has reported the duplicates among all visible strokes. Otherwise take_awaited() names the channel later.
   bool has_checked_visible(ChannelLog& log);
@@ -72,6 +78,7 @@ class Orphans : Basics {
   void notify(ChannelLog& log);
 
   Publisher& publisher_;
+  Clashes clashes_;
   std::deque<ChannelRef> queued_;  ///< wait for their search
   std::size_t searches_ = 0;       ///< running
   std::set<ChannelRef> awaited_;   ///< a reader was told to wait since the last tick

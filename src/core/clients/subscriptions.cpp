@@ -429,7 +429,8 @@ Seq Subscriptions::replay_end(const Subscriber& subscriber, const OriginLog& ori
 
 bool Subscriptions::waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   // Otherwise the subscriber would get all that has not arrived yet.
-  if (turn_.ms() >= subscriber.since_ms + kAnswerMs && catch_up_.is_fetching(log)) extend_wait(client, log, subscriber);
+  if (turn_.ms() >= subscriber.since_ms + kAnswerMs && (catch_up_.is_fetching(log) || awaits_verdict(log, subscriber)))
+    extend_wait(client, log, subscriber);
   if (!awaits_history(log, subscriber)) return false;
   await_complete(client, log, subscriber);
   return true;
@@ -466,9 +467,13 @@ bool Subscriptions::awaits_history(ChannelLog& log, const Subscriber& subscriber
   if (turn_.ms() >= subscriber.since_ms + kAnswerMs) return false;
   if (catch_up_.complete(log, subscriber.round)) return !has_history(log, subscriber);
   if (!catch_up_.can_complete(log)) return !catch_up_.asked(log, subscriber.round);
-  // Otherwise a reader with lost strokes would be sent away again and again.
-  const bool needs_distant = subscriber.is_unchecked && cursors_.is_past_end(log, *subscriber.cursor);
-  return needs_distant || !catch_up_.waits_for_distant(log);
+  return awaits_verdict(log, subscriber) || !catch_up_.waits_for_distant(log);
+}
+
+/// A reader that may have lost strokes waits for its round, however slow that is. Otherwise it would be sent away again and again.
+bool Subscriptions::awaits_verdict(const ChannelLog& log, const Subscriber& subscriber) const {
+  return subscriber.is_unchecked && cursors_.is_past_end(log, *subscriber.cursor) && catch_up_.can_complete(log) &&
+         !catch_up_.has_ended(log, subscriber.round);
 }
 
 void Subscriptions::send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes,

@@ -208,6 +208,7 @@ class Subscriptions : Basics {
   bool waits_for_history(const Client& client, ChannelLog& log, Subscriber& subscriber);
   void find_newest(Client& client, ChannelLog& log, Subscriber& subscriber);
   bool has_history(ChannelLog& log, const Subscriber& subscriber) const;
+  bool awaits_verdict(const ChannelLog& log, const Subscriber& subscriber) const;
   bool awaits_history(ChannelLog& log, const Subscriber& subscriber) const;
   void send(const Client& client, const ChannelLog& log, Subscriber& subscriber, Strokes strokes, std::size_t bytes);
   /// It waits among all that want to read: what comes later must not be first.

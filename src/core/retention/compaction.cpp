@@ -7,6 +7,7 @@
 #include "base/invariant.h"
 #include "core/cluster/timing.h"
 #include "core/log/due_channels.h"
+#include "model/idempotency_keys.h"
 #include "model/keep_rules.h"
 #include "model/mix.h"
 #include "model/removal_marks.h"
@@ -358,6 +359,8 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
   const bool has_limits = rule != nullptr && (rule->strokes != 0 || rule->days != 0);
   if (has_limits) {
     compact.keep_strokes = rule->strokes;
+    const TimeUs now_us = turn_.now().wall_us;
+    compact.keys_since = now_us - std::min(now_us, 1000 * turn_.scaled(kKeyLifetimeMs));
     if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
   }
   if (!job.is_whole && !has_limits) compact.removed = job.due;
@@ -456,6 +459,7 @@ void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
   if (event.removed != 0 && history_days(log.name) != 0) plan_arrived(log, witnessed_.minutes());
   if (!event.done) plan(log, turn_.scaled(kCompactAgainMs));
   plan_expiry(log, event.oldest_ts);
+  if (event.has_keys) plan(expiry_, log, turn_.scaled(kKeyLifetimeMs));
   require(
       event.expired.empty() || (!keep_.empty() && drawing_of(log.name) == log.name && log.name != kDeletionsChannel),
       "strokes expire only in drawings, and only by a keep rule");

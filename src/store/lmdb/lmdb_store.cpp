@@ -22,6 +22,7 @@
 #include "base/mutex.h"
 #include "base/random_seed.h"
 #include "model/gaps.h"
+#include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
 #include "store/common/disk_file.h"
 #include "store/lmdb/deleted_mark.h"
@@ -662,7 +663,7 @@ bool LmdbStore::compact_logs(const Compact& compact, const RangeSet& removed, co
       for (const StrokePtr& stroke : old)
         bytes += stroke_bytes(*stroke);
       if (at.last_gap != nullptr) old.insert(old.begin(), at.last_gap);
-      Strokes now = core::compacted(old, removed, at.running_hash);
+      Strokes now = core::compacted_without_old_keys(old, removed, forgotten, compact, at.running_hash, answer);
       find_duplicates(old, removed, answer.duplicates);
       expiry.add(now);
       if (old.size() >= kHashStrokes) {
@@ -754,7 +755,8 @@ void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed,
   for (const StrokePtr& stroke : strokes) {
     if (stroke->gap != nullptr || stroke->data.empty()) continue;
     const auto first = ops.find(stroke->channel, stroke->client, stroke->op);
-    if (!first) continue;
+    // The key may be that of an expired stroke. Orphans tells that from an erased one.
+    if (!first || (first->is_removed() && core::is_of_key(stroke->client, stroke->op))) continue;
     const bool is_first = first->origin == stroke->origin && first->seq == stroke->seq;
     const bool is_removed = removed.has(stroke->origin, stroke->seq);
     const bool first_is_removed = first->is_removed() || removed.has(first->origin, first->seq);

@@ -71,6 +71,26 @@ bool OpWriter::remove(const Channel& channel, const RangeSet& ops) {
   return was_known;
 }
 
+void OpWriter::forget(const Channel& channel, const RangeSet& ops) {
+  for (const auto& [client, ranges] : ops.entries()) {
+    flush();
+    for (const NumberRange& range : ranges) {
+      open(channel, client, range.first);
+      const auto span = span_from(open_.spans, range.first);
+      if (span == open_.spans.end() || span->first != range.first || span->last != range.last || !span->is_removed())
+        continue;
+      // The record's key has its last op.
+      if (span + 1 == open_.spans.end()) {
+        const Key key = Key::of_op(channel, client, span->last);
+        if (const auto record = table_.find(MDB_SET_KEY, key.bytes())) table_.erase(*record);
+      }
+      open_.spans.erase(span);
+      open_.is_changed = !open_.spans.empty();
+    }
+  }
+  flush();
+}
+
 void OpWriter::repack(std::string_view channel, std::string_view client, Op op) {
   open(channel, client, op);
   open_.is_changed = !open_.spans.empty();
@@ -134,7 +154,7 @@ Op OpWriter::absorb_previous() {
   return op_in_key(before->key);
 }
 
-/// No op is ever forgotten, so the last record that this writes replaces the open one.
+/// The last record that this writes replaces the open one, unless forget() has deleted that.
 void OpWriter::flush() {
   open_.ops = {};
   if (!std::exchange(open_.is_changed, false)) return;

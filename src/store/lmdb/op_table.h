@@ -42,6 +42,8 @@ class OpWriter {
   bool add_if_new(const Stroke& first, Op last);
   /// Records that these ops, by client, belong to removed strokes. Returns true if any of them was known.
   bool remove(const Channel& channel, const RangeSet& ops);
+  /// Deletes these single ops of removed strokes, by client, so that they can be used again.
+  void forget(const Channel& channel, const RangeSet& ops);
   /// Writes the record with this op again, in the present format.
   void repack(std::string_view channel, std::string_view client, Op op);
   /// Deletes a whole record, if there is one with that key.

@@ -8,6 +8,7 @@
 #include "base/invariant.h"
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
+#include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
 #include "model/removal_notice.h"
 #include "model/revocation_stroke.h"
@@ -114,6 +115,7 @@ void WriteBatch::replace(const Strokes& old, const Strokes& now, const Compact& 
     if (is_kept) kept.push_back({stroke, compact.removed_at});
   }
   strokes_.put(std::move(gaps));
+  if (compact.keys_since != 0) ops_.forget(compact.channel, core::forgotten_ops(old, now));
   ops_.remove(compact.channel, ops);
   if (tables_.removed != 0) history().put(std::move(kept));
   if (for_good) mark_deleted(txn_, tables_.meta, wall_us());

@@ -1,6 +1,7 @@
 // An acknowledgement is for this data: ops, keys and names that are used twice. tests/sim/clashes_test.cpp has partitions.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { Drawing } from '../../../web/packages/client/inkmesh.js';
 import { Cluster } from '../support/cluster.mjs';
 import { answerOf, pageOf } from '../support/plain.mjs';
 import { until } from '../support/process.mjs';
@@ -20,6 +21,25 @@ before(async () => {
   cluster = await Cluster.start({ prepare, timerScale: 10, settings: { storage: { compact_after_minutes: 0 } } });
 });
 after(() => cluster?.stop());
+
+it('each message with 201 is shown, although two nodes get its key at once', async () => {
+  const wanted = [];
+  for (let key = 0; key < 10; ++key) {
+    await Promise.all(cluster.nodes.slice(0, 2).map(async (node) => {
+      const data = `${key} at ${node.id}`;
+      const { status, json } = await answerOf(node, 'chat/strokes', { body: { data }, headers: { 'idempotency-key': `${key}` } });
+      if (status === 201) wanted.push(data);
+      else assert.deepEqual([status, json.code, json.problem], [422, 'op_reused', 'key_reused']);
+    }));
+  }
+  for (const node of cluster.nodes) {
+    const drawing = new Drawing();
+    drawing.add((await pageOf(node, 'chat', '')).strokes);
+    for (const { strokes } of [drawing, await pageOf(node, 'chat', 'last=99&plain=1')]) {
+      assert.deepEqual(strokes.map(({ data }) => data).sort(), wanted.sort(), node.id);
+    }
+  }
+});
 
 it('a compacted op is acknowledged only to a retry, also at a node without the drawing', async () => {
   const [first] = cluster.nodes;
@@ -50,6 +70,7 @@ it("nobody can take a guest's name", async (test) => {
   const guest = await connect(secret);
   assert.doesNotMatch(guest.name, /abcdefghij/);
   assert.equal((await connect(secret)).name, guest.name);
+  assert.match((await connect('socketio:a.1')).name, /^socketio:a\.1/, 'its servers find each other by name');
   const publish = { type: 'publish', id: 1, channel: 'board', op: 1 };
   for (const client of [guest.name, guest.name.slice(0, -12)]) {
     assert.equal((await (await connect(client)).wire.ask({ ...publish, data: client, retry: true })).type, 'ack');

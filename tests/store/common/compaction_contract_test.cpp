@@ -58,6 +58,37 @@ std::vector<std::pair<Seq, Seq>> spans(const ReadDone& done) {
 }
 using Spans = std::vector<std::pair<Seq, Seq>>;
 
+TYPED_TEST(CompactionContract, KeysOfExpiredStrokesAreForgottenOnceTheyAreOld) {
+  constexpr Seq expired = 600;
+  constexpr Seq erased = 602;
+  std::mt19937_64 random(1);
+  std::vector<StrokePtr> strokes;
+  for (Seq seq = 1; seq <= erased + 1; ++seq) {
+    auto keyed = std::make_shared<Stroke>(*make_stroke("drawing", kA, seq));
+    keyed->client = seq == 7 ? "ann" : "key-0" + std::to_string(seq % 3);
+    keyed->op = random() >> 12U;
+    strokes.push_back(keyed);
+  }
+  const RangeSet removes({{kA, {{1, erased}}}, {"00000000~outdated", {{1, expired}}}});
+  strokes.push_back(removing(make_stroke("drawing", kA, erased + 2), removes));
+  DiskStore& store = this->store();
+  ASSERT_EQ(write(store, chained(strokes)).result, WriteResult::ok);
+  Compact limits{9, "drawing", cursor_of({{kA, erased + 2}})};
+  for (const TimeUs keys_since : {TimeUs{1}, TimeUs{1}, kNumberMax}) {
+    limits.keys_since = keys_since;
+    const Compacted answer = store.compact(limits);
+    EXPECT_TRUE(answer.done);
+    EXPECT_EQ(answer.has_keys, keys_since == 1);
+    for (const StrokePtr& stroke : strokes) {
+      const bool is_kept = keys_since == 1 || stroke->seq == 7 || stroke->seq > expired;
+      ASSERT_EQ(store.find_op("drawing", stroke->client, stroke->op).has_value(), is_kept) << stroke->seq;
+    }
+  }
+  const ReadDone done = store.read(read_of("drawing"));
+  EXPECT_EQ(spans(done), (Spans{{1, erased}, {erased + 1, erased + 1}, {erased + 2, erased + 2}}));
+  EXPECT_EQ(done.strokes.front()->gap->ops.size(), 3U);
+}
+
 TYPED_TEST(CompactionContract, RemovalsAreKeptOverARestart) {
   const StrokePtr drawn = make_stroke("drawing", kA, 1);
   const StrokePtr removal =
