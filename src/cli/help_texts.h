@@ -280,7 +280,8 @@ A drawing of Excalidraw can be imported again after it was changed, from a file 
 its new state: elements that were added, changed or removed in the file are added, changed or removed on the board. What
 people have drawn on the board stays.
 
-Shapes that were imported and then removed on the board stay removed. To draw it again, choose another --client.
+Shapes that were imported and then removed on the board stay removed. If none is left, the exit code is 1. To draw
+the file again, choose another --client.
 
 An update of Yjs is merged into the document of a room. Content that it has already is not added again:
 
