@@ -39,6 +39,21 @@ const complete = (nodes, channels) => until('histories are complete everywhere',
   return true;
 });
 
+/**
+ * The history has both removals of a picture, and no other stroke was removed. A node may repeat the permanent removal under its own
+ * origin, and origins come in any order.
+ */
+function assertRemovals(history, { first, removal, third, permanent }) {
+  const removals = history.filter((entry) => entry.removes && !('first' in entry));
+  const entryOf = ({ origin, seq }) => removals.find((entry) => entry.origin === origin && entry.seq === seq);
+  assert.deepEqual(entryOf(removal)?.removes, removesOf(first));
+  assert.ok(entryOf(permanent), 'the history has the permanent removal');
+  for (const { removes } of removals.filter((entry) => entry !== entryOf(removal))) {
+    const listed = Object.entries(removes).filter(([key]) => !/~(outdated|finished|original)$/.test(key));
+    assert.deepEqual(Object.fromEntries(listed), removesOf(third, { permanently: true }));
+  }
+}
+
 describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
   let cluster;
   let drawing;
@@ -79,24 +94,25 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, () => {
     const author = new Client({ urls: [here.ws], name });
     const first = await author.publish(name, { n: 1 });
     await author.publish(name, { n: 2 });
-    await author.publish(name, undefined, { [first.origin]: [[first.seq, first.seq]] });
-    await author.publish(name, undefined, removesOf(await author.publish(name, { n: 3 }), { permanently: true }));
+    const removal = await author.publish(name, undefined, removesOf(first));
+    const third = await author.publish(name, { n: 3 });
+    const permanent = await author.publish(name, undefined, removesOf(third, { permanently: true }));
     await author.publish(gone, { n: 1 });
     await author.close();
     assert.equal((await call(here, 'POST', `${name}/files`, { body: bytes })).status, 201);
     assert.equal((await call(there, 'DELETE', gone)).status, 200);
-    pictures.push({ name, gone, bytes, removed: first });
+    pictures.push({ name, gone, bytes, acks: { first, removal, third, permanent } });
   }
 
   async function assertPictures() {
     for (const node of cluster.nodes) {
-      for (const { name, gone, bytes, removed } of pictures) {
+      for (const { name, gone, bytes, acks } of pictures) {
         const where = `${node.id} ${name}`;
         await until(`${where} has its drawing and its history`, async () => {
           const [{ strokes }, history] = [await read(node, name), await readHistory(node, name)];
           const dataOf = (entries) => entries.flatMap(({ data }) => data ?? []);
           assert.deepEqual([dataOf(strokes), dataOf(history.strokes)], [['{"n":2}'], ['{"n":1}', '{"n":2}']]);
-          assert.deepEqual(history.strokes.find(({ removes }) => removes).removes, { [removed.origin]: [[removed.seq, removed.seq]] });
+          assertRemovals(history.strokes, acks);
           return true;
         }, 150_000, 250);
         assert.equal(fileName((await call(node, 'GET', `${name}/files/${fileName(bytes)}`)).bytes), fileName(bytes), where);
