@@ -32,6 +32,16 @@ bool apply_access(DeleteChannel& deletion, const access::Access& access) {
   return true;
 }
 
+bool apply_access(Subscribe& request, const access::Access& access) {
+  request.may_see_removed = access.may(Right::write, request.channel);
+  return true;
+}
+
+bool apply_access(HistoryRequest& request, const access::Access& access) {
+  request.may_see_removed = access.may(Right::write, request.channel);
+  return true;
+}
+
 std::string denial(const access::Access& access, std::string_view what, std::string_view on) {
   const char* const with = access.token == nullptr ? " without a token" : " with this token";
   return std::string("the client may not ").append(what).append(" ").append(on).append(with);

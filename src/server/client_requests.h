@@ -122,12 +122,8 @@ inline constexpr Needs<HistoryRequest> needs<HistoryRequest>{Right::read, Counts
 /// the caller lacks the right `admin`.
 bool apply_access(Publish& publish, const access::Access& access);
 bool apply_access(DeleteChannel& deletion, const access::Access& access);
-inline bool apply_access(Subscribe& request, const access::Access& /*access*/) {
-  return request.may_see_removed = true;
-}
-inline bool apply_access(HistoryRequest& request, const access::Access& /*access*/) {
-  return request.may_see_removed = true;
-}
+bool apply_access(Subscribe& request, const access::Access& access);
+bool apply_access(HistoryRequest& request, const access::Access& access);
 template <typename Request>
 bool apply_access(Request& /*request*/, const access::Access& /*access*/) {
   return true;

@@ -73,7 +73,8 @@ export class Reader extends EventEmitter {
 
   #open() {
     const { access, checker, readerUrls } = this.world;
-    const token = access.token('read', this.claims);
+    // With only `read`, removed strokes would come as gaps, and could not be compared with the acknowledged ones.
+    const token = access.token('write', this.claims);
     const query = new URLSearchParams({
       ...(token && { token }),
       ...(this.#lastId && { cursor: this.#lastId }),

@@ -3,10 +3,13 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/reserved_names.h"
+#include "base/text.h"
 #include "core/cluster/timing.h"
 #include "core/log/channel.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh::core {
 namespace {
@@ -28,6 +31,20 @@ bool may_be_listed(const Stroke& entry, TimeUs removal_ts) {
   return removal_ts != 0 && entry.gap == nullptr && entry.ts < removal_ts + kClockErrorUs;
 }
 
+/// The text page keeps a text's history as strokes that are not removed yet, but have deleted text (web/pages/text/versions/text_versions.js).
+bool is_text_version(const Stroke& entry) {
+  return has_room_prefix(entry.channel) &&
+         (starts_with(entry.data, R"({"version":{"delta":)") || starts_with(entry.data, R"({"versionPart":)"));
+}
+
+/// `HASH~original` would let a reader test guesses of the stroke's data.
+std::shared_ptr<const RangeSet> without_hash(const std::shared_ptr<const RangeSet>& removes) {
+  if (removes == nullptr || !original_hash(*removes)) return removes;
+  RangeSet strokes;
+  add_removed_strokes(*removes, strokes);
+  return strokes.empty() ? nullptr : std::make_shared<const RangeSet>(std::move(strokes));
+}
+
 }  // namespace
 
 // ---- readers --------------------------------------------------------------------------------------------------------
@@ -39,13 +56,13 @@ StrokePtr View::for_reader(const StrokePtr& entry, bool may_see_removed, const V
                          permanent.is_of_finished_shape(stroke);
   const bool is_erased = (!may_see_removed || has_no_history) && !stroke.data.empty() &&
                          (at != nullptr ? is_in(*at->removed) : is_in(removed_.strokes()) || is_in(uncommitted_));
-  return is_orphan || is_erased || permanent.has(stroke) ? part_of_gap(stroke, stroke.seq, stroke.seq, stroke.removes)
-                                                         : entry;
+  if (!is_orphan && !is_erased && !permanent.has(stroke) && (may_see_removed || !is_text_version(stroke))) return entry;
+  return part_of_gap(stroke, stroke.seq, stroke.seq, may_see_removed ? stroke.removes : without_hash(stroke.removes));
 }
 
 bool View::shows(const Stroke& entry, const ViewSnapshot* at) const {
   const RangeSet& removed = at != nullptr ? *at->removed : removed_.strokes();
-  if (entry.data.empty() || removed.has(entry.origin, entry.seq)) return false;
+  if (entry.data.empty() || removed.has(entry.origin, entry.seq) || is_text_version(entry)) return false;
   return versions == nullptr ||
          !versions->shapes.hide(entry, removed, duplicates, at != nullptr ? &at->heads : nullptr);
 }

@@ -62,7 +62,10 @@ access::ClientNames client_names(const HttpRequest& request, const ClientName& g
 }  // namespace
 
 HttpAction read_history(HttpRequest& request, const RouteAddress& address) {
-  return request.allow(read_history_query(request, address.drawing, address.query));
+  HistoryRequest asked = read_history_query(request, address.drawing, address.query);
+  if (asked.removed && !request.access.may(Right::write, address.drawing))
+    return request.denied("read removed strokes, which needs the right write, in", address.drawing);
+  return request.allow(std::move(asked));
 }
 
 HttpAction read_events(HttpRequest& request, const RouteAddress& address) {

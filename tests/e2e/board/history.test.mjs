@@ -314,7 +314,7 @@ it('at the moment of a deletion, the deleted shapes come back', async () => {
   assert.deepEqual(xs(await storedElements(node, 'moment')), xs(all));
 });
 
-it('who may only read can look, and not bring back; who has a link from Share cannot remove for good', async (context) => {
+it('who may only read has no history; who may write can bring back, and not remove for good', async (context) => {
   const { cluster: guarded, issuer } = await startWithTokens('{}');
   context.after(() => guarded.stop());
   const token = (right) => issuer.token({ drawing_read: right }, { name: 'Ann' });
@@ -323,6 +323,11 @@ it('who may only read can look, and not bring back; who has a link from Share ca
     await sleep(STEP_MS);
   }
   await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${token('read')}` });
+  await bob.page.getByTestId('main-menu-trigger').click();
+  await bob.page.getByTestId('dropdown-menu').waitFor();
+  assert.equal(await bob.page.getByRole('button', { name: 'History' }).count(), 0);
+
+  await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${token('write')}` });
   const dialog = await openHistory(bob);
   const hasFrames = () => dialog.locator('.history-marks').evaluate((canvas) =>
     canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some(Boolean));
@@ -330,12 +335,7 @@ it('who may only read can look, and not bring back; who has a link from Share ca
   assert.equal(await hasFrames(), false, 'it opens with the board as it is');
   await dialog.getByRole('slider').press('ArrowLeft');
   await until('the step has a frame', hasFrames);
-  assert.deepEqual(await dialog.getByRole('button', { name: /Select|Bring|Remove/ }).count(), 0);
-  await bob.page.keyboard.press('Escape');
-  await dialog.waitFor({ state: 'detached' });
-
-  await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${issuer.token({ drawing_read: 'write' }, { inkmesh_by: 'ann' })}` });
-  await openHistory(bob);
+  await dialog.getByRole('slider').press('ArrowRight');
   await say(dialog, 'Select');
   await bob.page.keyboard.press('Control+a');
   await dialog.getByRole('button', { name: /Bring.*\(2\)/ }).waitFor();
