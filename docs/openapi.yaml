@@ -112,7 +112,7 @@ paths:
       parameters:
         - name: Idempotency-Key
           in: header
-          description: Any text that identifies this stroke within its channel and user, such as a UUID. Ignored beside `client` and `op`.
+          description: Any text that identifies this stroke within its channel and user, such as a UUID. Ignored beside `client` and `op`. It lasts as long as the stroke, and at least an hour.
           schema: {type: string}
       requestBody:
         required: true
@@ -134,7 +134,12 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409":
-          description: "`op_reused`: this op or `Idempotency-Key` was used in this channel for other data."
+          description: "`op_reused`: this op was used in this channel for other data. Without `retry`, also for a stroke that was removed and compacted."
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "422":
+          description: "`op_reused` with the problem `key_reused`: this `Idempotency-Key` was used in this channel for other data."
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
@@ -1523,7 +1528,7 @@ components:
       properties:
         client:
           $ref: "#/components/schemas/Client"
-          description: With a token that has a `sub`, at most 52 characters. The node appends 12 that name the user.
+          description: With a token that has a `sub`, at most 52 characters. The node appends 12 that name the user, and hashes the name of a guest.
         op: {$ref: "#/components/schemas/Op"}
         data: {description: Any JSON value of up to 64 KiB and 64 levels. Readers get it byte for byte.}
         removes: {$ref: "#/components/schemas/Removes"}
