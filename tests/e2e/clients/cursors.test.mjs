@@ -34,7 +34,7 @@ async function assertStartsOver(channel, cursor, strokes) {
   const wire = await Wire.open(node.ws);
   assert.equal((await wire.ask({ type: 'subscribe', id: 1, channel, cursor })).mode, 'full');
   await wire.strokes(channel, strokes);
-  wire.close();
+  await wire.close();
   const poll = await answerOf(node, `${channel}/events?once=1&wait=0`, { headers: { 'last-event-id': json } });
   assert.match(poll.text, /"mode":"full"/);
   const query = `cursor=${encodeURIComponent(json)}`;
