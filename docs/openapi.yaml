@@ -56,6 +56,45 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /channels/{channel}/freeze:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+    post:
+      operationId: freezeDrawing
+      tags: [drawings]
+      summary: Freeze a drawing with its files and its document
+      description: |
+        Needs `admin` on the channel. Changes by callers without `admin` then get 429 with the problem `drawing_frozen`. After a 503, send the
+        request again.
+      responses:
+        "200": {$ref: "#/components/responses/Frozen"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /channels/{channel}/unfreeze:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+    post:
+      operationId: unfreezeDrawing
+      tags: [drawings]
+      summary: Unfreeze a drawing
+      description: |
+        Needs `admin` on the channel. After a 503, send the request again.
+      responses:
+        "200": {$ref: "#/components/responses/Frozen"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /channels/{channel}/strokes:
     parameters:
       - {$ref: "#/components/parameters/Channel"}
@@ -1273,6 +1312,11 @@ components:
         "*/*": {}
 
   responses:
+    Frozen:
+      description: The state is on the disks of `ack` nodes.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Frozen"}
     Deleted:
       description: The deletion is on the disks of `ack` nodes. A repeated deletion gets the same answer.
       content:
@@ -1403,7 +1447,7 @@ components:
         | 412 | `If-Match` does not name the current `ETag` |
         | 413 | the body is too large |
         | 415 | the body is compressed, or a form |
-        | 429 | too many requests or connections |
+        | 429 | too many requests or connections, or a change to a frozen drawing |
         | 431 | the request's line and headers are over 16,000 bytes. The query of a channel's URL counts separately, and may have 512 KiB |
         | 501 | the method or transfer coding is unknown |
         | 503 | the node is overloaded or stopping |
@@ -1424,6 +1468,12 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
 
   schemas:
+    Frozen:
+      type: object
+      required: [channel, frozen]
+      properties:
+        channel: {type: string}
+        frozen: {type: boolean}
     Channel:
       type: string
       description: The name of a drawing. It needs no creation. The channel of a document begins with `yjs:`.
@@ -1511,7 +1561,7 @@ components:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
           examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, key_reused, origin_refused, token_required, token_expired, token_revoked,
-            token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_full, node_full]
+            token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_frozen, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"
           description: How long to wait before the next try.

@@ -34,6 +34,7 @@ struct SendSubscribed {
   Mode mode = Mode::full;
   Cursor cursor;
   std::optional<PaintingPlace> before = {};  ///< with Mode::last: see HistoryPage
+  bool frozen = false;                       ///< SendFrozen tells of later changes
 };
 
 struct SendLive {
@@ -101,6 +102,13 @@ struct SendDeleted {
   ConnId conn = 0;
   std::optional<RequestId> id;
   Channel channel;
+};
+
+/// Answers a Freeze, or tells a subscriber that its drawing was frozen or unfrozen.
+struct SendFrozen {
+  ConnId conn = 0;
+  Channel channel;
+  bool frozen = false;
 };
 
 enum class ErrorCode {
@@ -364,11 +372,11 @@ struct Halt {
 };
 
 /// Used like its std::variant. It is a struct only to keep the build quick (src/model/variants.cpp).
-struct Effect
-    : std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
-                   SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
-                   Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer,
-                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked, LogsMerged, DeliverPlain> {
+struct Effect : std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
+                             SendDeleted, SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway,
+                             TakeClients, Append, Repair, Compact, Erase, MetaEntry, Read, FindOp, SendGossip,
+                             SendFrame, SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers, AskIndex, RelayFromPeer,
+                             TokensRevoked, LogsMerged, DeliverPlain, SendFrozen> {
   using variant::variant;
   Effect();
   Effect(const Effect& other);

@@ -130,6 +130,7 @@ struct Publish {
   bool replaces_expunged = false;          ///< only the core sets it: nothing is left of the shape that it replaces
   /// With `retry`: `client` is only a name that an earlier attempt may have had. If that has no such stroke, this name is used.
   ClientName next_client = {};
+  bool lacks_admin = false;  ///< its caller is refused while the drawing is frozen
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -138,6 +139,13 @@ struct DeleteChannel {
   RequestId id = 0;
   Channel channel;
   std::string caller = {};  ///< see Publish
+};
+
+/// Freezes or unfreezes a drawing with its files and its document. Answered by SendFrozen.
+struct Freeze {
+  ConnId conn = 0;
+  Channel channel;
+  bool frozen = true;
 };
 
 /// Revokes tokens at all nodes. Answered by a SendAck for kDeletionsChannel, which follows this node's TokensRevoked.
@@ -393,12 +401,12 @@ struct Tick {};
 struct Drain {};
 
 /// Used like its std::variant. It is a struct only to keep the build quick (src/model/variants.cpp).
-struct Event
-    : std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
-                   SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
-                   Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
-                   PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain,
-                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused, MergeLogs, StoreBacklog> {
+struct Event : std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish,
+                            DeleteChannel, SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed,
+                            ReadDone, OpFound, Compacted, Erased, DamageFound, StoreFill, FreeMemory, Impaired,
+                            GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected, PeerDialled, OtherVersion,
+                            StrangerRefused, LimitsChanged, Tick, Drain, ListChanged, IndexAnswered, RelayToPeer,
+                            GiveUpNodes, Revoke, KeyRefused, MergeLogs, StoreBacklog, Freeze> {
   using variant::variant;
   Event();
   Event(const Event& other);

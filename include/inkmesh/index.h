@@ -74,6 +74,7 @@ struct StoredChannel {
   // See model/drawing_size.h. Both may lack the strokes of the last seconds.
   std::uint64_t bytes = 0;
   std::uint64_t drawing_bytes = 0;  ///< of its whole drawing, with files and document
+  Op freeze_op = 0;                 ///< of its drawing: see model/freeze_stroke.h
 };
 
 /// The part of the index that a starting core needs.

@@ -77,6 +77,8 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
                  [&](ConnClosed& one) { subscriptions.on_closed(one.conn); },
                  [&](SendCredit& one) { subscriptions.on_credit(one); },
                  [&](Publish& one) {
+                   // It does not know yet which drawings were frozen while it was away.
+                   if (one.lacks_admin && !deletions.known() && refuse_early_reader(one.conn, one.id)) return;
                    backlogs.on_publish(one);
                    publisher.publish(*log, std::move(one));
                  },
@@ -84,6 +86,7 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
                  [&](HistoryRequest& one) { on(one, *log); },
                  [&](DamageFound& one) { on(one, *log); },
                  [&](DeleteChannel& one) { deletions.request(one); },
+                 [&](Freeze& one) { deletions.request(one, *log); },
                  [&](Revoke& one) { deletions.request(one); },
                  [&](Erased& one) { deletions.on_erased(one); },
                  [&](OpFound& one) { logs.store().answer(std::move(one)); },
@@ -288,6 +291,10 @@ void Core::Parts::on(const Unsubscribe& event) {
 void Core::Parts::on_deletion(const Stroke& deletion, bool is_stored) {
   for (ChannelLog* const log : deletions.learn(deletion, is_stored))
     forget_deleted(*log, {deletion.origin, deletion.seq});
+  ChannelLog* const drawing = deletions.learn_freeze(deletion);
+  if (drawing == nullptr) return;
+  for (const ConnId conn : fan_out.next_subscribers(*drawing, 0, SIZE_MAX))
+    turn.emit(SendFrozen{conn, drawing->name, drawing->frozen()});
 }
 
 void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion) {

@@ -64,6 +64,11 @@ class EffectVisitor {
   void operator()(SendLive& live) {
     answer(live, EventKind::live, &live.cursor);
   }
+  void operator()(SendFrozen& frozen) {
+    if (is_http(frozen.conn)) return sink_.answer_http(std::move(frozen));
+    // It ends a long poll, as strokes do.
+    answer(frozen, EventKind::strokes);
+  }
   void operator()(SendError& error) {
     if (is_http_answer(error)) return sink_.answer_http(std::move(error));
     Outgoing& frames = answer(error);
@@ -177,7 +182,7 @@ class EffectVisitor {
     }
   }
 
-  /// A stream asks for nothing but its subscription. So any answer besides `subscribed` and `live` ends it.
+  /// A stream asks for nothing but its subscription. So any answer besides `subscribed`, `live` and `frozen` ends it.
   template <typename Answer>
   Outgoing& answer(const Answer& answer, EventKind event = EventKind::end, const Cursor* id = nullptr) {
     return add_answer(answer.conn, event, id, [&](std::string& out) { wire::append(out, answer); });

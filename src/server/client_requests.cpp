@@ -20,6 +20,7 @@ bool is_permanent(const RangeSet& removes) {
 
 bool apply_access(Publish& publish, const access::Access& access) {
   const bool is_admin = access.may(Right::admin, publish.channel);
+  publish.lacks_admin = !is_admin;
   // Otherwise a guest's removals could take the room that the owner needs to remove them.
   if (publish.data.empty() && is_admin) publish.allowance = Allowance::unlimited;
   if (publish.removes == nullptr || !is_permanent(*publish.removes)) return true;

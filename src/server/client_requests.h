@@ -112,6 +112,8 @@ inline constexpr Needs<Publish> needs<Publish>{Right::write, CountsAs::publish, 
 template <>
 inline constexpr Needs<DeleteChannel> needs<DeleteChannel>{Right::admin, CountsAs::publish, no_bytes, no_fault};
 template <>
+inline constexpr Needs<Freeze> needs<Freeze>{Right::admin, CountsAs::publish, no_bytes, no_fault};
+template <>
 inline constexpr Needs<SignalSent> needs<SignalSent>{Right::write, CountsAs::signal, signal_bytes, signal_fault};
 template <>
 inline constexpr Needs<PresenceRequest> needs<PresenceRequest>{Right::read, CountsAs::nothing, no_bytes, no_fault};

@@ -71,6 +71,7 @@ void append(std::string& out, const SendUnsubscribed&);
 /// Without type and id if the connection is an HTTP request.
 void append(std::string& out, const SendAck&);
 void append(std::string& out, const SendDeleted&);
+void append(std::string& out, const SendFrozen&);
 void append(std::string& out, const SendError&);
 void append(std::string& out, const SendPresence&);
 void append(std::string& out, const SendPresenceChange&);

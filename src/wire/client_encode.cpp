@@ -252,6 +252,7 @@ void append(std::string& out, const SendSubscribed& answer) {
       name_of(answer.mode), R"(","cursor":)");
   append_cursor(out, answer.cursor);
   put_before(out, answer.before);
+  if (answer.frozen) put(out, R"(,"frozen":true)");
   put(out, "}");
 }
 
@@ -283,6 +284,11 @@ void append(std::string& out, const SendDeleted& answer) {
   put(out, R"({"type":"deleted")");
   if (answer.id) put(out, R"(,"id":)", *answer.id);
   put(out, R"(,"channel":")", answer.channel, R"("})");
+}
+
+void append(std::string& out, const SendFrozen& answer) {
+  put(out, R"({"type":"frozen","channel":")", answer.channel, R"(","frozen":)",
+      std::string_view(answer.frozen ? "true" : "false"), "}");
 }
 
 void append(std::string& out, const SendError& answer) {

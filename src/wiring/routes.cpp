@@ -44,6 +44,8 @@ const server::Routes& routes() {
       {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, kEvents,     read_events, kOpensClient},
       {"POST",   "/channels/{channel}/signals",               on_channel(write), header,          kRequestBody, kSignalBody, read_signal},
       {"DELETE", "/channels/{channel}",                       on_channel(admin), header,          kRequestBody, kNothing,    read_deletion},
+      {"POST",   "/channels/{channel}/freeze",     on_channel(admin, "freeze"),   header,          kRequestBody, kNothing,    read_freeze},
+      {"POST",   "/channels/{channel}/unfreeze",   on_channel(admin, "unfreeze"), header,          kRequestBody, kNothing,    read_unfreeze},
       {"GET",    "/welcome",                                  kAnyone,           header,          kRequestBody, kWelcome,    ServerAnswer::welcome, kOpensClient},
       {"GET",    "/ws",                                       kAnyone,           protocol,        kRequestBody, kNothing,    &kJsonEndpoint},
 

@@ -1,13 +1,14 @@
 // A cluster of the last release is upgraded one node after the other while people draw. Old and new nodes are one cluster. Then each node
 // returns to the last release with the same store.
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { BackgroundLoad } from '../e2e/support/background_load.mjs';
 import { Checker } from '../e2e/support/checker.mjs';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
-import { until } from '../e2e/support/process.mjs';
+import { run, until } from '../e2e/support/process.mjs';
 import { removesOf } from '../e2e/support/removes.mjs';
 import { ask, inSeconds, refuses, takes } from '../e2e/support/revocations.mjs';
 import { requireTokens } from '../e2e/support/tokens.mjs';
@@ -199,6 +200,38 @@ it('a revocation holds at each step of an upgrade and a downgrade, whichever rel
       }
     }
   }
+});
+
+it('a freeze deletes nothing at the last release, and holds at a node that has stored it with that release', async (test) => {
+  const prepare = async (created) => {
+    await requireTokens(created);
+    created.nodes[1].program = inkmeshReleased;
+  };
+  const cluster = await Cluster.start({ nodes: 2, settings: { ack: 2 }, prepare });
+  test.after(() => cluster.stop());
+  const { issuer, adminToken, nodes } = cluster;
+  const writer = issuer.token({ '*': 'write' });
+  const draw = (node) => until(`${node.id} answers`, async () => {
+    const { status } = await ask(node, '/channels/plan/strokes', writer, { data: 1 });
+    return status !== 503 && status;
+  });
+  assert.equal(await draw(nodes[0]), 201);
+  for (const action of ['freeze', 'unfreeze', 'freeze']) assert.equal((await ask(nodes[0], `/channels/plan/${action}`, adminToken, {})).status, 200);
+  assert.deepEqual([await draw(nodes[0]), await draw(nodes[1])], [429, 201]);
+
+  const headers = { authorization: `Bearer ${adminToken}` };
+  const folder = path.join(cluster.folder, 'backup');
+  const backup = await run(inkmeshReleased, ['backup', nodes[1].http, folder], { env: { INKMESH_TOKEN: adminToken } });
+  assert.equal(backup.code, 0, backup.stderr);
+  const exported = await run(inkmeshReleased, ['export', folder, 'plan']);
+  assert.equal(exported.stdout.match(/"data":1/g)?.length, 2, exported.stderr);
+
+  for (const [node, program, status] of [[nodes[1], inkmesh, 429], [nodes[0], inkmeshReleased, 201]]) {
+    await change(node, program);
+    await healthy(node, adminToken);
+    assert.equal(await draw(node), status);
+  }
+  for (const node of nodes) assert.equal((await (await fetch(`${node.http}/channels/plan/strokes`, { headers })).json()).strokes.length, 3);
 });
 
 describe(`a shorter file together with the upgrade from ${latest.name}`, () => {

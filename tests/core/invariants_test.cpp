@@ -57,6 +57,7 @@ class RandomInput {
       case 5:
         return PresenceRequest{conn, id, drawing()};
       case 6:
+        if (one_in(20)) return Freeze{conn, drawing(), one_in(2)};
         if (one_in(20)) return DeleteChannel{conn, id, drawing()};
         return SendCredit{conn, below(1000)};
       default:

@@ -115,6 +115,8 @@ void check(const Event& event) {
     return expect(valid_client_channel(sent->channel) && valid_client(sent->signal.client) &&
                   !sent->signal.data.empty());
   if (const auto* ask = std::get_if<HistoryRequest>(&event)) return check(*ask);
+  if (const auto* const freeze = std::get_if<Freeze>(&event))
+    return check(DeleteChannel{freeze->conn, 0, freeze->channel});
   check(std::get<DeleteChannel>(event));
 }
 

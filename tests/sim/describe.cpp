@@ -239,6 +239,7 @@ std::string describe(const Event& event) {
           [](const PeerAnswered& e) { return join("answered by ", e.hello.node, ", accepts ", e.hello.accepts); },
           [](const PeerDialled& e) { return join("dialled by ", e.hello.node, e.first ? " anew" : ""); },
           [](const PeerDisconnected& e) { return join("disconnected ", e.peer); },
+          [](const Freeze& e) { return join(e.frozen ? "freeze " : "unfreeze ", e.channel); },
           [](const DeleteChannel& e) { return join("delete ", conn_text(e.conn), " #", e.id, " ", e.channel); },
           [](const Erased& e) { return join("erased ", e.channel, e.done ? "" : " not done"); },
           [](const IndexAnswered& e) { return join("index-answer #", e.ticket); },
@@ -303,6 +304,9 @@ std::string describe(const Effect& effect) {
             for (const LinkMessage& message : e.frame.messages)
               text += " [" + describe(message) + "]";
             return text;
+          },
+          [](const SendFrozen& e) {
+            return join(e.frozen ? "frozen " : "unfrozen ", conn_text(e.conn), " ", e.channel);
           },
           [](const SendDeleted& e) {
             return join("deleted ", conn_text(e.conn), e.id ? join(" #", *e.id) : "", " ", e.channel);

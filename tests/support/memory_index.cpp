@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "core/cluster/cluster_map.h"
+#include "model/freeze_stroke.h"
 #include "model/gaps.h"
 #include "model/revocation_stroke.h"
 #include "model/state_hash.h"
@@ -32,6 +33,8 @@ void MemoryIndex::add_deletion(const Stroke& stroke) {
   if (name && deletions_.insert_or_assign(*name, DeletionPlace{stroke.origin, stroke.seq}).second)
     deletion_numbers_[*name] = numbers_.next(process_);
   if (const auto revocation = core::revocation_in(stroke.data)) revocations_[*revocation] = {stroke.origin, stroke.seq};
+  if (core::hash_in_freeze_client(stroke.client))
+    freezes_[stroke.client] = std::max(freezes_[stroke.client], stroke.op);
 }
 
 void MemoryIndex::erase(const Channel& channel) {
@@ -67,6 +70,9 @@ LookedUp MemoryIndex::answer(const LookUp& query) const {
     StoredChannel& stored =
         found.channels.emplace_back(entry == entries_.end() ? StoredChannel() : entry->second.stored);
     stored.deletion = deletion_of(channel);
+    const auto freeze =
+        freezes_.empty() ? freezes_.end() : freezes_.find(core::freeze_client(DeletedChannels::name_of(channel)));
+    if (freeze != freezes_.end()) stored.freeze_op = freeze->second;
     if (const auto given = given_.find(channel); given != given_.end()) stored.given = given->second;
   }
   return found;
@@ -99,6 +105,8 @@ DrawingsFiltered MemoryIndex::answer(const FilterDrawings& query) const {
     filter.add(key.first);
   for (const auto& [name, place] : deletions_)
     filter.add(DeletedChannels::hash_in(name));
+  for (const auto& [client, op] : freezes_)
+    filter.add(*core::hash_in_freeze_client(client));
   for (const auto& [channel, own] : given_)
     filter.add(channel_hash(channel));
   return {std::move(filter)};

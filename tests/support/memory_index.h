@@ -25,7 +25,7 @@ class MemoryIndex {
   }
   /// The origin's head is this one now. Its channel counts as changed, if `is_changed`.
   void set_head(const StoredHead& head, bool is_changed = true);
-  /// Does nothing for other strokes than deletions and revocations.
+  /// Does nothing for other strokes than deletions, revocations and freezes.
   void add_deletion(const Stroke& stroke);
   void erase(const Channel& channel);
   /// The data of the deletions that a gap stands for.
@@ -62,6 +62,7 @@ class MemoryIndex {
   std::map<Key, Entry> entries_;
   std::map<core::DeletedName, DeletionPlace> deletions_;
   std::map<Revocation, DeletionPlace> revocations_;
+  std::map<ClientName, Op> freezes_;
   std::map<Channel, Cursor> given_;
   std::map<core::DeletedName, std::uint64_t> deletion_numbers_;
   core::FeedNumbers numbers_;

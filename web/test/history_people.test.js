@@ -70,13 +70,10 @@ test('a name that shows nothing is no name', () => {
   for (const name of ['👩‍🏫', 'می‌نا', '李', '.']) assert.equal(cleanName(name), name);
 });
 
-test('"Make room" tells a user from a guest of her name, and keeps the pens as they are', () => {
-  const pens = (state) => ({ pens: state, gone: [] });
+test('"Make room" tells a user from a guest of her name', () => {
   const timeline = timelineOf([
     [LEE, { by: 'Ms Lee', long: 'x'.repeat(999) }],
-    [LEE, pens('down')],
     [GUEST, { by: 'Ms Lee' }],
-    [GUEST, pens('up')],
   ]);
   const plans = planRoom(timeline, new Map(), { unsaved: [], user: 'admin', now: 9 });
   const removedBy = ({ isMeant }) => timeline.at(Infinity).flatMap((stroke) => (isMeant(stroke) ? stroke.seq : []));
@@ -84,7 +81,7 @@ test('"Make room" tells a user from a guest of her name, and keeps the pens as t
     plans.filter(({ kind }) => kind === 'person').map((plan) => [plan.name, plan.user, removedBy(plan)]),
     [
       ['Ms Lee', 'lee', [1]],
-      ['Ms Lee', undefined, [3, 4]],
+      ['Ms Lee', undefined, [2]],
     ],
   );
 });

@@ -24,7 +24,7 @@ test('a colleague connects with his name, and keeps only the link', async () => 
   const bodies = [];
   const answer = (_, { body }) => bodies.push(JSON.parse(body)) && json(201, { token });
   const { page, credential } = await open({ answer });
-  assert.deepEqual([await credential.token(), credential.hasUser, bodies], [token, true, [{ link: LINK }]]);
+  assert.deepEqual([await credential.token(), credential.named.isNamed, bodies], [token, true, [{ link: LINK }]]);
   assert.deepEqual([credential.listed, await credential.strongest(), credential.claims.sub], [LINK, LINK, undefined]);
   assert.deepEqual([credential.storageUser, credential.guestStorageUser], [`${CHANNEL} bob`, `${CHANNEL} `]);
 
@@ -34,7 +34,7 @@ test('a colleague connects with his name, and keeps only the link', async () => 
   page.answer = () => Promise.reject(new TypeError('no network'));
   assert.equal(await credential.token(), next);
   page.store({ isSignedOut: true });
-  assert.deepEqual([await credential.token(), credential.hasUser], [LINK, false]);
+  assert.deepEqual([await credential.token(), credential.named.isNamed], [LINK, false]);
 });
 
 test('the link itself is used if there is no token with his name', async () => {

@@ -154,6 +154,32 @@ for (const [what, limit] of [
   });
 }
 
+test('in a frozen drawing all publishes wait for the first one, and no other channel or node is involved', async () => {
+  const { client, clock, node, network } = await publishing();
+  const refuse = () => {
+    const { id } = node.published.at(-1);
+    return network.last.take({ type: 'error', id, code: 'rate_limited', problem: 'drawing_frozen', retry_ms: 1_000 });
+  };
+  client.publish(CHANNEL, 1);
+  await refuse();
+  client.publish(CHANNEL, undefined, { removes: { 'ws1~aaaaaaaa': [[1, 1]] } });
+  client.publish(CHANNEL, 3);
+  for (let i = 0; i < 10; ++i) {
+    await clock.advance(1_000);
+    await refuse();
+  }
+  assert.deepEqual([client.state.trouble, client.state.full, network.attempts.length], ['drawing_frozen', [], 1]);
+  assert.deepEqual(new Set(node.published.map(({ op }) => op)), new Set([1]));
+  client.publish('drawing_b', 4);
+  await node.ack(node.published.at(-1));
+  await clock.advance(1_000);
+  await node.ack(node.published.at(-1));
+  assert.deepEqual(
+    node.published.slice(-4).map(({ op }) => op),
+    [4, 1, 2, 3],
+  );
+});
+
 test('a full drawing delays no other channel, changes no node, and drops a cancelled addition', async () => {
   const { client, clock, node, network } = await publishing();
   const { op } = client.publish(CHANNEL, 1);

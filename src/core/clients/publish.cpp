@@ -62,6 +62,15 @@ Refusal reused_op(const Publish& publish, const KnownOp& known) {
   return {ErrorCode::op_reused, "op " + std::to_string(publish.op) + " of this client was used for " + use};
 }
 
+/// With `rate_limited`, every client keeps its change, repeats it, and stays at this node.
+Refusal frozen_drawing() {
+  // The close frame of a Yjs client has room for 123 bytes.
+  Refusal refusal{ErrorCode::rate_limited, "the drawing is frozen: send the change again when it is unfrozen",
+                  kFrozenRetryMs};
+  refusal.problem = ProblemCode::drawing_frozen;
+  return refusal;
+}
+
 Refusal unknown_op(const Channel& channel) {
   Refusal refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
   if (has_room_prefix(channel)) {
@@ -135,6 +144,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
     return reused_op(publish, *known);
   }
   if (is_late_version(log, publish)) return KnownOp::of_gap();
+  if (publish.lacks_admin && log.frozen()) return frozen_drawing();
   // A publish that only removes makes room.
   const bool no_room = publish.data.empty() ? fill_.refuse_removals : fill_.refuse_publishes;
   if (auto refused = refusal(no_room || out_of_space())) return std::move(*refused);

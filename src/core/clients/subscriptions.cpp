@@ -207,7 +207,7 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
 void Subscriptions::begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor,
                              std::optional<PaintingPlace> before) {
   turn_.emit(SendSubscribed{client.conn, subscriber.id, log.name, subscriber.mode,
-                            told_cursor(client.conn, log, cursor), std::move(before)});
+                            told_cursor(client.conn, log, cursor), std::move(before), log.frozen()});
   subscriber.cursor = std::move(cursor);
 }
 

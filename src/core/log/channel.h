@@ -29,6 +29,7 @@
 #include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
 #include "model/deleted_channels.h"
+#include "model/freeze_stroke.h"
 #include "model/state_hash.h"
 
 namespace inkmesh::core {
@@ -152,6 +153,7 @@ struct ChannelLog {
   std::uint32_t plain_subscribers = 0;
 
   MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; publishes wait until then for a dropped copy
+  Op freeze_op = 0;                ///< owner: Deletions; the highest one of its drawing (model/freeze_stroke.h)
   bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
 
   /// False while the store is asked for its heads, or gives it away. Nothing but its name and homes may be used then.
@@ -218,6 +220,10 @@ struct ChannelLog {
   }
   const std::optional<DeletionPlace>& deletion() const {
     return deletion_;
+  }
+  /// Only callers with `admin` change it.
+  bool frozen() const {
+    return is_frozen_by(freeze_op);
   }
   /// See StoredChannel.
   bool is_changed() const {

@@ -225,6 +225,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.stored_upkeep_ = stored.is_changed ? std::nullopt : std::optional(stored.upkeep);
   // A deletion may have come since the query, or the store may have had no room for it.
   if (!log.deletion_) log.deletion_ = stored.deletion ? stored.deletion : deleted_.find(log.name);
+  log.freeze_op = std::max(log.freeze_op, stored.freeze_op);
 }
 
 // ---- from memory into the store -------------------------------------------------------------------------------------

@@ -58,7 +58,7 @@ class ChannelCache {
   bool has_nothing_at_rest(std::uint64_t hash) const {
     return is_filter_whole_ && filter_.lacks(hash);
   }
-  /// The drawing with that hash is deleted.
+  /// The drawing with that hash is deleted or frozen.
   void note_deletion(std::uint64_t hash) {
     filter_.add(hash);
   }

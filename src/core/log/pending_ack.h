@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "inkmesh/types.h"
 
@@ -19,7 +20,8 @@ struct PendingAck {
   Asker asker;
   TimeUs ts = 0;
   bool duplicate = false;                       ///< the stroke was known before this publish
-  std::shared_ptr<const Channel> deletes = {};  ///< the answer is SendDeleted for this channel
+  std::shared_ptr<const Channel> subject = {};  ///< the answer is SendDeleted or SendFrozen for this channel
+  std::optional<bool> frozen = {};              ///< it is SendFrozen
   std::uint64_t order = 0;                      ///< rises with each pending ack of this node
 };
 

@@ -68,6 +68,14 @@ unsigned PendingAcks::enough_copies(const OriginLog& origin_log, Seq seq) const 
   return quorum.is_reached() ? copies : 0;
 }
 
+/// Of those that are up.
+bool PendingAcks::is_at_all_peers(const OriginLog& origin_log, Seq seq) const {
+  return std::all_of(cluster_.peers().begin(), cluster_.peers().end(), [&](NodeIx peer) {
+    const PeerProgress* const progress = origin_log.find_progress(peer);
+    return !membership_.up(peer) || (progress != nullptr && progress->match >= seq);
+  });
+}
+
 void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
   if (origin_log.pending_acks.empty() || is_suspended_) return;
   bool enough = true;  // later strokes have no more copies than earlier ones
@@ -81,8 +89,14 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
     const auto& [conn, id] = ack.asker;
     // This node acts on a deletion or a revocation when it has committed it.
     if (origin_log.committed() < ack.seq && log.name == kDeletionsChannel) return false;
-    if (ack.deletes != nullptr) {
-      turn_.emit(SendDeleted{conn, id, *ack.deletes});
+    if (ack.frozen) {
+      // Every node should refuse changes before the caller learns that they do. A slow one only delays the answer.
+      if (turn_.now().wall_us < ack.ts + kAnswerMs * 1000 && !is_at_all_peers(origin_log, ack.seq)) return false;
+      turn_.emit(SendFrozen{conn, *ack.subject, *ack.frozen});
+      return true;
+    }
+    if (ack.subject != nullptr) {
+      turn_.emit(SendDeleted{conn, id, *ack.subject});
       return true;
     }
     turn_.emit(SendAck{conn, id, log.name, origin_log.origin(), ack.seq, ack.ts, have, ack.duplicate});
@@ -162,6 +176,9 @@ void PendingAcks::tick() {
   // A peer may be back whose copies did not count while it was down.
   const std::uint64_t sessions = membership_.sessions();
   if (std::exchange(checked_sessions_, sessions) != sessions) check_all();
+  // A freeze waits for slow peers only for some time.
+  ChannelLog& deletions = logs_.at(kDeletionsChannel);
+  if (OriginLog* const own = deletions.find_own()) check(deletions, *own);
   for (std::size_t left = std::min(channels_.size(), kTidiedPerTick); left > 0; --left) {
     const ChannelRef log = channels_.front();
     channels_.pop_front();

@@ -50,6 +50,7 @@ class PendingAcks : Basics {
  private:
   /// The number of nodes that have the stroke; 0: they are no quorum.
   unsigned enough_copies(const OriginLog& origin_log, Seq seq) const;
+  bool is_at_all_peers(const OriginLog& origin_log, Seq seq) const;
   template <typename Done>
   void remove(ChannelLog& log, OriginLog& origin_log, Done done);
   void refuse_oldest();

@@ -50,6 +50,21 @@ void Deletions::request(const Revoke& request) {
   acks_.add(logs_.at(kDeletionsChannel), stroke->origin, {stroke->seq, asker, stroke->ts});
 }
 
+void Deletions::request(const Freeze& request, const ChannelLog& log) {
+  const Asker asker{request.conn, 0};
+  // Unlike a deletion it makes no room, so it must not use up the store's reserve.
+  std::optional<Refusal> refused = publisher_.refusal(publisher_.store_is_full());
+  if (!refused) refused = refusal("a freeze");
+  if (log.deleted()) refused = Refusal{ErrorCode::deleted, "the channel was deleted"};
+  if (refused) return turn_.emit(error_for(asker, std::move(*refused)));
+  // Also if the drawing seems to be in that state, because this node may lack the last freeze.
+  ChannelLog& records = logs_.at(kDeletionsChannel);
+  const TimeUs now_us = turn_.now().wall_us;
+  const StrokePtr stroke = publisher_.append(records, freeze_stroke(log.name, request.frozen, log.freeze_op, now_us));
+  acks_.add(records, stroke->origin,
+            {stroke->seq, asker, now_us, false, std::make_shared<const Channel>(log.name), request.frozen});
+}
+
 void Deletions::delete_channel(const Channel& channel) {
   if (!refusal()) append(DeletedChannels::deletion_of(channel));
 }
@@ -85,6 +100,19 @@ std::vector<ChannelLog*> Deletions::learn(const Stroke& deletion, bool is_stored
   });
   at_rest_.add({hash, hash});
   return deleted;
+}
+
+ChannelLog* Deletions::learn_freeze(const Stroke& stroke) {
+  const std::optional<std::uint64_t> hash = hash_in_freeze_client(stroke.client);
+  if (!hash) return nullptr;
+  logs_.note_deletion(*hash);
+  ChannelLog* changed = nullptr;
+  logs_.for_each({*hash, *hash}, [&](ChannelLog& log) {
+    if (stroke.op <= log.freeze_op || freeze_client(DeletedChannels::name_of(log.name)) != stroke.client) return;
+    const bool was_frozen = is_frozen_by(std::exchange(log.freeze_op, stroke.op));
+    if (was_frozen != log.frozen() && log.is_known() && drawing_of(log.name) == log.name) changed = &log;
+  });
+  return changed;
 }
 
 void Deletions::erase_later(ChannelLog& log) {

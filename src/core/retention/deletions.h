@@ -6,7 +6,7 @@
 //                                                                                        +---------+ not done: again later
 //
 // Revocations of tokens are strokes of the same channel (model/revocation_stroke.h). The core only reports them, with TokensRevoked.
-// So are the notices of permanent removals (removal_notices.h).
+// So are the notices of permanent removals (removal_notices.h), and freezes (model/freeze_stroke.h), which Publisher enforces.
 #pragma once
 
 #include <algorithm>
@@ -41,6 +41,8 @@ class Deletions : Basics {
   void request(const DeleteChannel& request);
   /// A client revokes tokens.
   void request(const Revoke& request);
+  /// A client freezes or unfreezes the drawing `log`.
+  void request(const Freeze& request, const ChannelLog& log);
   /// This node deletes a channel by itself, unless it takes no strokes now.
   void delete_channel(const Channel& channel);
   /// That deletion was lost with damaged records. The channel stays deleted, also for nodes that start later.
@@ -50,6 +52,8 @@ class Deletions : Basics {
   /// Returns the channels in memory that the stroke deletes: the caller lets all parts forget them. Cold ones are loaded.
   /// `is_stored`: false if the store has refused the stroke.
   std::vector<ChannelLog*> learn(const Stroke& deletion, bool is_stored);
+  /// Returns the drawing that the stroke freezes or unfreezes, if that is loaded. Null: no subscriber needs to be told.
+  ChannelLog* learn_freeze(const Stroke& stroke);
   /// The store has to erase the deleted channel.
   void erase_later(ChannelLog& log);
   /// `stored`: see ChannelsListed::deletions.
@@ -66,7 +70,7 @@ class Deletions : Basics {
   /// The turn's strokes were given to the store.
   void flush();
 
-  /// False while a starting node does not know yet which channels were deleted: it answers no reader.
+  /// False while a starting node does not know yet which channels were deleted or frozen: it answers no reader.
   bool known() const {
     return known_;
   }

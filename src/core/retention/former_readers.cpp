@@ -55,7 +55,8 @@ void FormerReaders::on_read(const ReadDone& done, std::uint64_t committed) {
   for (const StrokePtr& stroke : done.strokes) {
     seen_.raise(stroke->origin, stroke->seq);
     const std::vector<std::uint64_t> hashes = hashes_in_notice(stroke->data);
-    if (!hashes.empty()) notices_.add(stroke->origin, {stroke->seq, stroke->seq});
+    if (!hashes.empty() || hash_in_freeze_client(stroke->client))
+      notices_.add(stroke->origin, {stroke->seq, stroke->seq});
     for (const std::uint64_t hash : hashes)
       noticed_.add(hash);
     wanted_.insert(hashes.begin(), hashes.end());

@@ -35,7 +35,7 @@ class FormerReaders : Basics {
   void on_committed(const ChannelLogs::Batch& strokes);
   void tick();
 
-  /// The notices among PeerCopies::missing_at() of kDeletionsChannel.
+  /// The notices and freezes among PeerCopies::missing_at() of kDeletionsChannel.
   std::uint64_t notices_missing_at(NodeIx peer) const;
 
  private:
@@ -62,7 +62,7 @@ class FormerReaders : Basics {
   std::uint64_t seen_strokes_ = 0;  ///< its ChannelLog::committed_strokes(), when all of these had been read
   bool is_reading_ = false;
   MonotonicMs read_ms_ = 0;               ///< the earliest time of the next read
-  RangeSet notices_;                      ///< the strokes that are notices,
+  RangeSet notices_;                      ///< the strokes that are notices or freezes,
   DrawingFilter noticed_{kNoticedWords};  ///< and the drawings that they list
 
   // Catching up.

@@ -28,7 +28,7 @@ Sender sender_of(const Event& event) {
   return std::visit(
       [](const auto& one) -> Sender {
         using One = std::decay_t<decltype(one)>;
-        if constexpr (kIsAmong<One, Subscribe, Publish, DeleteChannel, HistoryRequest>) {
+        if constexpr (kIsAmong<One, Subscribe, Publish, DeleteChannel, Freeze, HistoryRequest>) {
           return {one.conn, &one.channel};
         } else if constexpr (kIsAmong<One, AccessChanged, ConnClosed, Unsubscribe, SignalSent, PresenceRequest>) {
           return {one.conn};

@@ -23,6 +23,12 @@ HttpResponse response_to(const SendDeleted& deleted) {
       200, json.begin_object().member("channel", deleted.channel).member("deleted", true).end_object().take());
 }
 
+HttpResponse response_to(const SendFrozen& frozen) {
+  JsonWriter json;
+  return json_response(
+      200, json.begin_object().member("channel", frozen.channel).member("frozen", frozen.frozen).end_object().take());
+}
+
 HttpResponse response_to(const SendAck& ack) {
   JsonWriter json;
   if (ack.removed) {

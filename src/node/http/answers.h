@@ -9,12 +9,13 @@
 
 namespace inkmesh::node {
 
-using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
+using HttpAnswer = std::variant<SendAck, SendDeleted, SendFrozen, SendError, HistoryPage>;
 
 server::HttpResponse json_response(int status, std::string body);
 
 server::HttpResponse response_to(const SendAck& ack);
 server::HttpResponse response_to(const SendDeleted& deleted);
+server::HttpResponse response_to(const SendFrozen& frozen);
 server::HttpResponse response_to(const SendError& error);
 server::HttpResponse response_to(const HistoryPage& page);
 

@@ -119,4 +119,12 @@ HttpAction read_deletion(HttpRequest& request, const RouteAddress& address) {
   return request.allow(DeleteChannel{request.conn, 0, address.drawing});
 }
 
+HttpAction read_freeze(HttpRequest& request, const RouteAddress& address) {
+  return request.allow(Freeze{request.conn, address.drawing, true});
+}
+
+HttpAction read_unfreeze(HttpRequest& request, const RouteAddress& address) {
+  return request.allow(Freeze{request.conn, address.drawing, false});
+}
+
 }  // namespace inkmesh::node

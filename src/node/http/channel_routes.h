@@ -13,5 +13,7 @@ server::HttpAction read_signal(server::HttpRequest& request, const server::Route
 server::HttpAction read_removal(server::HttpRequest& request, const server::RouteAddress& address);
 /// Also for a room.
 server::HttpAction read_deletion(server::HttpRequest& request, const server::RouteAddress& address);
+server::HttpAction read_freeze(server::HttpRequest& request, const server::RouteAddress& address);
+server::HttpAction read_unfreeze(server::HttpRequest& request, const server::RouteAddress& address);
 
 }  // namespace inkmesh::node

@@ -70,6 +70,7 @@ struct Admit : OfNewcomer {
   bool may_write = true;
   std::string user;                  ///< see Stroke
   bool is_writers_download = false;  ///< its token may write, so it gets deleted content like those who do
+  bool lacks_admin = false;          ///< see Publish
 };
 /// The client may not be in the room, or not any more.
 struct Deny : OfNewcomer {

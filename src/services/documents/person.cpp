@@ -77,6 +77,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
 void Person::take(const Admit& admit) {
   clients_.send(to_, told::Admitted{admit.may_write});
   user_ = admit.user;
+  lacks_admin_ = admit.lacks_admin;
   download_.allow_deleted(admit.may_write || admit.is_writers_download);
   const bool is_same = std::exchange(may_write_, admit.may_write) == admit.may_write;
   if (state_ == State::outside) {
@@ -250,8 +251,8 @@ bool Person::upload(const EditRequest& edit, Receipts::Pending& pending) {
     author_ = std::make_shared<Uploads::Author>(
         Uploads::Author{to_.id, to_.client.name + '-' + std::to_string(++context_.last_id)});
   for (const SharedBytes& piece : pieces) {
-    const auto ticket = uploads_.add(
-        to_.client, {author_, document_->conn(), document_->channel(), user_, piece, lacking.inserted.empty()});
+    const auto ticket = uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece,
+                                                  lacking.inserted.empty(), lacks_admin_});
     if (!ticket) {
       ++context_.dropped.not_stored;
       reject({kCloseTryAgainLater, "long messages of your address take too much memory"});

@@ -139,6 +139,7 @@ class Person final : public Participant {
   // Its rights, unless it is outside.
   Document* document_ = nullptr;
   bool may_write_ = false;
+  bool lacks_admin_ = true;
   std::string user_;
 
   // What the client has.

@@ -41,7 +41,7 @@ std::optional<Uploads::Ticket> Uploads::add(const DocumentClient& client, Edit e
   Batch* batch = last == queue.joinable.end() ? nullptr : last->second;
   const bool joins = batch != nullptr && batch->bytes + bytes <= yjs::kStrokeUpdateBytes &&
                      batch->first.document == edit.document && batch->first.user == edit.user &&
-                     batch->first.only_deletes == edit.only_deletes;
+                     batch->first.only_deletes == edit.only_deletes && batch->first.lacks_admin == edit.lacks_admin;
   if (!joins) {
     const auto made = std::make_shared<Batch>(Batch{++last_ticket_, client.conn, std::move(edit)});
     queue.waiting.push_back(made);
@@ -131,6 +131,7 @@ void Uploads::publish_next(Queue& queue) {
   publish.client = batch->first.author->name;
   publish.user = batch->first.user;
   publish.share = queue.share;
+  publish.lacks_admin = batch->first.lacks_admin;
   publish.data = std::move(batch->unpublished.front());
   batch->unpublished.pop_front();
   if (batch->first.only_deletes) publish.allowance = Allowance::twice_the_limit;
@@ -216,7 +217,7 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const char* const remedy = error.code == ErrorCode::storage_full && error.limit == 0
                                  ? ": see storage.map_size and the free space on its disk"
                                  : "";
-  Rejection rejection{kCloseTryAgainLater, error.message + remedy, error.limit};
+  Rejection rejection{kCloseTryAgainLater, error.message + remedy, error.limit, error.problem};
   if (error.code == ErrorCode::storage_full)
     rejection.problem = error.limit == 0 ? ProblemCode::node_full : ProblemCode::drawing_full;
   const Outcome failed{batch->first.author->person, batch->ticket, std::move(rejection)};
@@ -233,7 +234,7 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
     enqueue(queue, batch);
     queue.retry_ms = context_.now_ms + std::max<MonotonicMs>(error.retry_ms, kRetryMsMin);
   } else {
-    ++context_.dropped.not_stored;
+    ++(error.problem == ProblemCode::drawing_frozen ? context_.dropped.read_only : context_.dropped.not_stored);
     release(*batch);
   }
   pump(batch->conn);

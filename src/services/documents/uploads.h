@@ -45,6 +45,7 @@ class Uploads {
     std::string user;  ///< see Stroke
     SharedBytes update;
     bool only_deletes = false;
+    bool lacks_admin = false;  ///< see Publish
   };
   /// Nothing: the client's address holds too much memory.
   std::optional<Ticket> add(const DocumentClient& client, Edit edit);

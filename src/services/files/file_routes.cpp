@@ -29,7 +29,8 @@ server::HttpAction read_store_file(server::HttpRequest& request, const server::R
   std::string type = request.content_type.empty() ? "application/octet-stream" : request.content_type;
   if (!valid_file_type(type)) throw BadRequest("Content-Type must be at most 100 characters without quotes");
   return server::ServiceRequest::of(StoreFile{request.conn, address.drawing, std::move(name), std::move(type),
-                                              std::move(request.body), request.access.user_id(), request.share});
+                                              std::move(request.body), request.access.user_id(), request.share,
+                                              !request.access.may(Right::admin, address.drawing)});
 }
 
 server::HttpAction read_remove_file(server::HttpRequest& request, const server::RouteAddress& address) {

@@ -14,9 +14,10 @@ struct StoreFile {
   std::string name;  ///< that the bytes must have; empty: any
   std::string type;  ///< for Content-Type
   std::string body;
-  std::string user;         ///< see Stroke
-  std::uint64_t share = 0;  ///< see ConnOpened
-  bool asks_homes = false;  ///< see LoadFile
+  std::string user;          ///< see Stroke
+  std::uint64_t share = 0;   ///< see ConnOpened
+  bool lacks_admin = false;  ///< see Publish
+  bool asks_homes = false;   ///< see LoadFile
 };
 
 struct LoadFile {

@@ -121,6 +121,7 @@ void FileTransfers::advance(ConnId conn, Upload& upload, const Step& step) {
     part.data = access::data_of_file(upload.request.type, body, part.op);
     part.user = upload.request.user;
     part.share = upload.request.share;
+    part.lacks_admin = upload.request.lacks_admin;
     const std::size_t overhead = core::kStrokeOverheadBytes + part.client.size() + part.user.size();
     if (part.op == 1) {
       part.retry = upload.request.asks_homes;

@@ -8,8 +8,10 @@
 #include <variant>
 
 #include "base/json_writer.h"
+#include "inkmesh/problem_codes.h"
 #include "model/drawing_size.h"
 #include "model/feed.h"
+#include "model/freeze_stroke.h"
 #include "node/effects.h"
 #include "node/http/answers.h"
 #include "server/http.h"
@@ -68,6 +70,10 @@ server::HttpResponse response_for(const Rejection& rejection) {
   if (rejection.size_limit != 0)
     return response_to(
         SendError{0, {}, ErrorCode::storage_full, rejection.reason, core::kFullRetryMs, {}, rejection.size_limit});
+  if (rejection.problem == ProblemCode::drawing_frozen) {
+    return response_to(
+        SendError{0, {}, ErrorCode::rate_limited, rejection.reason, core::kFrozenRetryMs, {}, 0, rejection.problem});
+  }
   if (rejection.code == kCloseGone) return server::http_error(410, rejection.reason);
   return server::http_error(rejection.code == kCloseTooLarge ? 413 : 503, rejection.reason);
 }
@@ -79,6 +85,7 @@ void DocumentTransfers::begin(StoreDocument&& asked, MonotonicMs now_ms) {
   Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
   transfer.bytes = server::update_bytes(asked);
   transfer.update = std::move(asked.update);
+  transfer.lacks_admin = asked.lacks_admin;
   begin(std::move(transfer), std::move(asked.room), std::move(asked.user));
 }
 
@@ -105,6 +112,7 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   admit.room = std::move(room);
   admit.may_write = transfer.update != nullptr;
   admit.user = std::move(user);
+  admit.lacks_admin = transfer.lacks_admin;
   admit.is_writers_download = transfer.is_writers_download;
   transfers_.emplace(conn, std::move(transfer));
   make_room();

@@ -58,6 +58,7 @@ class DocumentTransfers {
     bool complete = false;   ///< other nodes cannot have more
     std::size_t bytes = 0;   ///< of memory
     std::string if_none_match = {};
+    bool lacks_admin = true;           ///< see Publish
     bool is_writers_download = false;  ///< see Admit
     /// The document is not loaded while the client may have it already.
     std::optional<Admit> postponed = {};

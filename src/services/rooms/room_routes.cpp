@@ -65,7 +65,8 @@ server::HttpAction read_store_document(server::HttpRequest& request, const serve
         "the body continues after its Yjs update: send one update in each request, or join them with Y.mergeUpdates()");
   }
   return server::ServiceRequest::of(StoreDocument{request.conn, address.drawing, std::move(update),
-                                                  request.access.user_id(), request.share, address.room});
+                                                  request.access.user_id(), request.share, address.room,
+                                                  !request.access.may(Right::admin, address.drawing)});
 }
 
 }  // namespace inkmesh::node

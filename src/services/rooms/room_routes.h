@@ -24,9 +24,10 @@ struct StoreDocument {
   ConnId conn = 0;
   Channel drawing;  ///< see yjs::drawing_of_room()
   CheckedUpdatePtr update;
-  std::string user;         ///< see Stroke
-  std::uint64_t share = 0;  ///< see ConnOpened
-  std::string room = {};    ///< as the app names it
+  std::string user;          ///< see Stroke
+  std::uint64_t share = 0;   ///< see ConnOpened
+  std::string room = {};     ///< as the app names it
+  bool lacks_admin = false;  ///< see Publish
 };
 
 /// The answer is the whole document as one update.

@@ -305,6 +305,7 @@ class YjsProtocol : public ClientProtocol {
     request.room = room.second.name;
     request.may_write = room.second.may(Right::write);
     request.user = room.second.access.user_id();
+    request.lacks_admin = !room.second.may(Right::admin);
     Reply reply = report(client, room, std::move(request));
     watch_expiry(client, room.second);
     return reply;
@@ -347,11 +348,12 @@ class YjsProtocol : public ClientProtocol {
   const char* review(ClientState& client, NamedRoom& named) {
     Room& room = named.second;
     const bool could_write = room.may(Right::write);
+    const bool was_admin = room.may(Right::admin);
     const char* const reason = update_rights(room);
     if (const char* const stale = reason != nullptr && room.uses_header ? stale_header(client) : nullptr) return stale;
     Reply reply;
     if (reason == nullptr) {
-      if (room.may(Right::write) != could_write) reply = admit(client, named);
+      if (room.may(Right::write) != could_write || room.may(Right::admin) != was_admin) reply = admit(client, named);
     } else if (state_of(client).dialect == Dialect::y_websocket || reason == kAuthIsNew) {
       return reason;
     } else if (reason != access::kExpired) {

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/freeze_stroke.h"
 #include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
 #include "store/common/run_record.h"
+#include "store/lmdb/op_table.h"
 
 namespace inkmesh::store {
 namespace {
@@ -24,6 +26,9 @@ IndexReader::IndexReader(const TablesView& view, const NewerStrokes& newer) : vi
   for (const StrokePtr& stroke : newer.deletions) {
     if (const auto name = DeletedChannels::name_in(*stroke)) newer_deletions_[*name] = {stroke->origin, stroke->seq};
     if (const auto revocation = core::revocation_in(stroke->data)) newer_revocations_.push_back(*revocation);
+    if (!core::hash_in_freeze_client(stroke->client)) continue;
+    Op& highest = newer_freezes_[stroke->client];
+    highest = std::max(highest, stroke->op);
   }
 }
 
@@ -88,6 +93,13 @@ LookedUp IndexReader::answer(const LookUp& query) {
   return found;
 }
 
+Op IndexReader::freeze_op_of(const core::DeletedName& name) const {
+  const ClientName client = core::freeze_client(name);
+  const auto newer = newer_freezes_.find(client);
+  return std::max(newer == newer_freezes_.end() ? 0 : newer->second,
+                  OpReader(view_.txn, view_.tables).highest(kDeletionsChannel, client));
+}
+
 StoredChannel IndexReader::look_up(const Channel& channel) {
   const Tables& tables = view_.tables;
   const std::string key = entry_key(channel);
@@ -106,6 +118,7 @@ StoredChannel IndexReader::look_up(const Channel& channel) {
   stored.is_changed = add_newer(key, stored.heads) || stored.is_changed;
   const core::DeletedName name = DeletedChannels::name_of(channel);
   stored.deletion = deletion_of(name);
+  stored.freeze_op = freeze_op_of(name);
   const std::string of_given = given_key(name, channel);
   if (tables.given == 0 || !get(view_.txn, tables.given, of_given, value)) return stored;
   GivenRecord given = decode_given({of_given, value});
@@ -225,6 +238,21 @@ std::optional<std::uint64_t> IndexReader::list(HashRange range, std::size_t limi
   return rest;
 }
 
+/// A drawing can be frozen without having strokes here. False: there are more than so many records.
+bool IndexReader::add_freezes(DrawingFilter& filter, std::uint64_t records_max) const {
+  for (const auto& [client, op] : newer_freezes_)
+    filter.add(core::hash_in_freeze_client(client).value_or(0));
+  TableCursor ops(view_.txn, view_.tables.ops);
+  const Key first = Key::of_op(kDeletionsChannel, core::kFreezeClientPrefix, 0);
+  for (auto record = ops.find(MDB_SET_RANGE, first.bytes()); record; record = ops.find(MDB_NEXT)) {
+    const auto names = names_in_key(record->key, sizeof(Op));
+    if (names && names->channel != kDeletionsChannel) break;
+    if (records_max-- == 0) return false;
+    if (const auto hash = names ? core::hash_in_freeze_client(names->other) : std::nullopt) filter.add(*hash);
+  }
+  return true;
+}
+
 DrawingsFiltered IndexReader::answer(const FilterDrawings& query) {
   const Tables& tables = view_.tables;
   if (!tables.has_index()) return {};
@@ -232,6 +260,7 @@ DrawingsFiltered IndexReader::answer(const FilterDrawings& query) {
   std::uint64_t left = stamp.channels + stamp.deletions + entry_count(view_.txn, tables.given);
   if (left > query.drawings_max()) return {};
   DrawingFilter filter(query.words);
+  if (!add_freezes(filter, query.drawings_max() - left)) return {};
   const auto add_table = [&](MDB_dbi table, const std::string& end, std::size_t hash_at) {
     TableCursor cursor(view_.txn, table);
     for (auto record = cursor.find(MDB_FIRST); record && (end.empty() || record->key < end);

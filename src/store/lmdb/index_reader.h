@@ -44,6 +44,8 @@ class IndexReader {
   StoredChannel look_up(const Channel& channel);
   std::optional<DeletionPlace> deletion_of(const core::DeletedName& name);
   std::optional<DeletionPlace> stored_deletion(const core::DeletedName& name);
+  Op freeze_op_of(const core::DeletedName& name) const;
+  bool add_freezes(DrawingFilter& filter, std::uint64_t records_max) const;
   bool lacks_first_stroke(const StoredHead& head) const;
   std::uint64_t count_deletions();
   bool add_newer(const std::string& key, std::vector<StoredHead>& heads) const;
@@ -53,6 +55,7 @@ class IndexReader {
   std::multimap<std::string, const StoredHead*> newer_heads_;  ///< by the key of their entry
   std::map<core::DeletedName, DeletionPlace> newer_deletions_;
   std::vector<Revocation> newer_revocations_;
+  std::map<ClientName, Op> newer_freezes_;     ///< the highest op of each freeze_client()
   std::map<IndexKind, IndexRecords> scanned_;  ///< without an index
 };
 

@@ -71,52 +71,52 @@ const allStored = ({ page }) => page.evaluate(async () => {
   return JSON.stringify(all);
 });
 
-it('pens down holds for a guest who reconnects or reloads, saves what waits, and ends only by the owner', async () => {
+it('pens down holds for a script and for a guest who reconnects or reloads, whose line is saved afterwards', async () => {
   const pad = await drawingOf('pad?board=', 'pens');
-  const pens = button(teacher.page, 'Pens down');
-  await Promise.all([open(teacher, pad.address), open(pupil, pad.link)]);
-  await publish(pad, { data: { pens: 'down', gone: [] } });
-  await publish(pad, { data: { title: 'Forged', gone: [] } });
-  await pupil.page.waitForFunction(() => document.title.startsWith('Forged'));
-  assert.deepEqual([await notice(pupil).count(), await button(pupil.page, 'Pens down').count()], [0, 0]);
+  await Promise.all([open(teacher, pad.link), open(pupil, pad.link)]);
+  assert.equal(await button(pupil.page, 'Pens down').count(), 0);
 
   await pupil.disconnect();
   await drawLine(pupil);
-  await pens.click();
-  await teacher.page.getByText('Their browsers enforce this, not the server').waitFor();
+  await button(teacher.page, 'Pens down').click();
+  await teacher.page.waitForURL(pad.address); // her edit link could not write now
+  await teacher.page.getByRole('button', { name: 'Pens down', pressed: true }).waitFor();
   await assertAccessible(teacher.page);
+  assert.equal((await post(pad.strokes, pad.token, { data: 1 })).problem, 'drawing_frozen');
   await pupil.connect();
   await notice(pupil).waitFor();
-  await until('his line is saved', async () => (await usersOfLines(pad)).length === 1);
+  await pupil.page.waitForFunction(() => globalThis.inkmesh.client.state.trouble === 'drawing_frozen');
   assert.equal(await pupil.page.getByLabel('Title').isEditable(), false);
+  await drawLine(teacher);
+  await until('her line is saved', async () => (await usersOfLines(pad)).length === 1);
 
-  const down = async () => (await stored(pad)).findLast(({ data, user }) => data?.pens === 'down' && user);
-  const { origin, seq } = await down();
-  await publish(pad, { data: { pens: 'up', gone: [] }, removes: { [origin]: [[seq, seq]] } });
-  await until('her page has restored the stroke', async () => (await down())?.seq > seq);
-  await Promise.all([teacher.page.reload(), pupil.page.reload()]);
+  await pupil.page.reload();
   await notice(pupil).waitFor();
-  await teacher.page.getByRole('button', { name: 'Pens down', pressed: true }).click();
+  assert.deepEqual(await usersOfLines(pad), ['ann']);
+  await button(teacher.page, 'Pens down').click();
   await notice(pupil).waitFor({ state: 'detached' });
+  await until('his line is saved', async () => (await usersOfLines(pad)).length === 2);
   assert.equal(await pupil.page.getByLabel('Title').isEditable(), true);
 });
 
-it('pens down holds on an encrypted board for a guest who opens it again while no node answers', async () => {
+it('pens down works on an encrypted board', async () => {
   await teacher.visit(`${node.http}/encrypted#new=empty`);
   await button(teacher.page, 'Pens down').click();
-  await teacher.saved();
+  await teacher.page.getByText('Guests can only watch').waitFor();
   const channel = `drawing_u::${new URL(teacher.page.url()).searchParams.get('board')}`;
-  const link = `${teacher.page.url()}&token=${await makeLink(node, ann.token, { channel, right: 'write' })}`;
-  await pupil.visit(link);
+  await pupil.visit(`${teacher.page.url()}&token=${await makeLink(node, ann.token, { channel, right: 'write' })}`);
   await notice(pupil).waitFor();
-  await until('the copy is kept', async () => (await allStored(pupil)).includes('sealed'));
-  await pupil.leave();
-  const page = await pupil.context.newPage();
-  await page.routeWebSocket(/./, (socket) => socket.close());
-  await page.route(/\/(status|access|welcome|channels)\b/, (route) => route.abort());
-  await page.goto(link);
-  await notice({ page }).waitFor();
-  await page.close();
+});
+
+it('a pad that has stored "pens down" in itself tells its owner once to switch it on again', async () => {
+  const pad = await drawingOf('pad?board=', 'old_pens');
+  await publish({ ...pad, token: ann.token }, { data: { pens: 'down', gone: [] } });
+  await Promise.all([open(teacher, pad.address), open(pupil, pad.link)]);
+  await teacher.page.getByText('An update has switched this off').waitFor();
+  assert.equal(await pupil.page.locator('#pens-notice').textContent(), '');
+  await button(teacher.page, 'Pens down').click();
+  await notice(pupil).waitFor();
+  await until('the old stroke is replaced', async () => (await stored(pad)).findLast(({ data }) => data?.pens).data.pens === 'up');
 });
 
 describe('while the pens are down', () => {
@@ -131,7 +131,7 @@ describe('while the pens are down', () => {
   const switchPens = () => teacher.page.getByRole('button', { name: 'Pens down' }).click();
   const editor = () => pupil.page.evaluate(() => globalThis.inkmesh.excalidraw.getAppState());
 
-  it('a board saves what a guest is in the middle of, takes nothing more, and gives his tool back', async () => {
+  it('a board keeps what a guest is in the middle of, takes nothing more, and gives his tool back', async () => {
     await openBoth('/', 'editor');
     await Promise.all([teacher.live(), pupil.live()]);
     const { mouse, keyboard } = pupil.page;
@@ -161,11 +161,11 @@ describe('while the pens are down', () => {
       await pupil.painted();
       const tool = (await editor()).activeTool.type;
       await turn(true);
-      await pupil.saved();
       await mouse.move(900, 600);
       await mouse.up();
-      assert.equal((await teacher.holds(i + 1))[i].type, type);
       await turn(false);
+      await pupil.saved();
+      assert.equal((await teacher.holds(i + 1))[i].type, type);
       assert.equal((await editor()).activeTool.type, tool);
     }
     const drawn = await pupil.elements();
@@ -208,7 +208,7 @@ describe('while the pens are down', () => {
     await mouse.down();
     await mouse.move(600, 400);
     await switchPens();
-    await until('the line is saved', async () => (await lines(teacher)).length === 1);
+    await until('the line waits', async () => (await state(pupil)).waiting === 1);
     await mouse.up();
 
     const place = () => pupil.page.evaluate(() => globalThis.inkmesh.view.place);
@@ -216,10 +216,10 @@ describe('while the pens are down', () => {
     await pupil.drag([400, 500], [450, 550]);
     await keyboard.press('Control+z');
     assert.notDeepEqual(await place(), before);
-    assert.equal((await state(pupil)).waiting, 0);
-    assert.equal((await lines(pupil)).length, 1);
+    assert.deepEqual([(await state(pupil)).waiting, (await lines(teacher)).length], [1, 0]);
 
     await switchPens();
+    await until('the line is saved', async () => (await lines(teacher)).length === 1);
     assert.ok(await pupil.page.getByRole('radio', { name: 'Red' }).isChecked());
     await pupil.drag([400, 500], [450, 550]);
     await until('he draws again', async () => (await lines(teacher)).length === 2);

@@ -111,7 +111,7 @@ it('a pupil replaces an old text and leaves; its owner goes back, and can undo t
   await press(history, 'Back to how it was');
   await shows(hers, TASK);
   assert.equal(await hers.getByLabel('Title').inputValue(), 'Streets');
-  assert.equal(await hers.evaluate(() => globalThis.inkmesh.doc.getMap('inkmesh').get('pens')), 'down');
+  await hers.getByRole('button', { name: 'Pens down', pressed: true }).waitFor();
 
   await press(hers.locator('.history-notice'), 'Undo');
   await shows(hers, vandalized);
@@ -247,7 +247,7 @@ it('only the teacher has the mark, and her pens down hold for a pupil who comes 
   const room = `${lee.prefix}pens`;
   const hers = await open(teacher, room);
   await press(hers, 'Pens down');
-  await saved(hers);
+  await hers.getByText('Guests can only watch').waitFor();
   const his = await pupil.newPage();
   await his.goto(`${node.http}/text?room=${room}#token=${await editLink(room)}`);
   await his.getByText('You can only watch').waitFor();
@@ -260,7 +260,12 @@ it('only the teacher has the mark, and her pens down hold for a pupil who comes 
   await until('both are listed', async () => (await rows.count()) === 2 && (await marked.count()) === 1);
   assert.match(await marked.textContent(), /you/);
   await hers.keyboard.press('Escape');
+  // As an edit that was on its way.
+  await his.evaluate(() => globalThis.inkmesh.doc.getMap('inkmesh').set('title', 'Late'));
+  await his.waitForFunction(() => globalThis.inkmesh.provider.configuration.websocketProvider.configuration.delay > 1_000);
+  assert.equal(await hers.getByLabel('Title').inputValue(), '');
   await press(hers, 'Pens down');
+  await hers.waitForFunction(() => document.title.startsWith('Late'));
   await replaceAll(his);
   await shows(hers, '<p>x</p>');
 });

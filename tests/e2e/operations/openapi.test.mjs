@@ -140,7 +140,7 @@ describe('without auth', () => {
     const keyed = { ...given, 'Idempotency-Key': 'k' };
     await call(url, 'publishStroke', 201, { given, body: { data: 'first' } });
     await call(url, 'publishStroke', 201, { given: keyed, body: { data: 'second' } });
-    await call(url, 'publishStroke', 409, { given: keyed, body: { data: 'other' } });
+    await call(url, 'publishStroke', 422, { given: keyed, body: { data: 'other' } });
     await call(url, 'readHistory', 200, { given: { ...given, last: 1 } });
     const { json: newest } = await call(url, 'readHistory', 200, { given: { ...given, last: 1, plain: 1 } });
     assert.equal((await call(url, 'readHistory', 200, { given: { ...given, last: 2, before: newest.before } })).json.before, null);
@@ -176,6 +176,7 @@ describe('without auth', () => {
   });
 
   it('deletions', async () => {
+    for (const id of ['freezeDrawing', 'unfreezeDrawing']) await call(url, id, 200, { given: { channel: SAMPLES.channel } });
     await call(url, 'deleteDrawing', 200, { given: { channel: SAMPLES.channel } });
     await call(url, 'deleteDocument', 200, { given: { room: SAMPLES.room } });
     await call(url, 'deleteDrawing', 400, { given: { channel: 'a b' }, isWrong: true });

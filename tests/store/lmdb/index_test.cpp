@@ -12,6 +12,7 @@
 
 #include "core/cluster/cluster_map.h"
 #include "model/deleted_channels.h"
+#include "model/freeze_stroke.h"
 #include "model/gaps.h"
 #include "model/removal_notice.h"
 #include "model/revocation_stroke.h"
@@ -127,6 +128,25 @@ const NodeList kInZones{{"ws4", "ws1", "ws2", "ws3"},
                         2,
                         1,
                         {{"ws1", {"a", "x"}}, {"ws2", {"b", "y"}}, {"ws3", {"a", "x"}}, {"ws4", {"c", "y"}}}};
+
+TYPED_TEST(IndexContract, TheHighestFreezeCountsForAllChannelsOfADrawingWithoutStrokes) {
+  DiskStore& store = this->store();
+  Seq seq = 0;
+  for (const TimeUs time_us : {1000U, 3001U, 2000U}) {
+    const Stroke freeze = core::freeze_stroke(drawing(1), time_us % 2 == 1, 0, time_us);
+    must_write(store,
+               append_of({with_op(make_stroke(kDeletionsChannel, kA, ++seq, freeze.data), freeze.client, freeze.op)}));
+  }
+  const auto found =
+      std::get<LookedUp>(store.ask(LookUp{{drawing(1), document_channel(drawing(1)), drawing(2)}})).channels;
+  EXPECT_EQ(found.at(0).freeze_op, 3001U);
+  EXPECT_EQ(found.at(1).freeze_op, 3001U);
+  EXPECT_EQ(found.at(2).freeze_op, 0U);
+  EXPECT_FALSE(found.at(0).deletion);
+  const auto filter = std::get<DrawingsFiltered>(store.ask(FilterDrawings{64})).filter;
+  ASSERT_TRUE(filter);
+  EXPECT_FALSE(filter->lacks(channel_hash(drawing(1))));
+}
 
 TYPED_TEST(IndexContract, SumsFollowWritesErasuresListsAndRestarts) {
   draw(this->store(), kA, 0, 300);

@@ -23,6 +23,7 @@ export class Channel {
   /** As in Subscription, but of the last request. */
   state = 'waiting';
   complete = false;
+  frozen = false;
   /** @type {Cursor} */
   _cursor = {};
   /** By node and client. Each change makes a new map. @type {Map<string, import('./subscription.js').Person>} */
@@ -122,6 +123,7 @@ export class Channel {
     if (this.state === 'closed' || this.state === 'deleted') return;
     if (type === 'error') this.#failed(message);
     else if (type === 'deleted') this.#end(type, message);
+    else if (type === 'frozen') this.#setFrozen(message.frozen);
     else if (type === 'presence') this.#presence(message);
     else if (type === 'signal') for (const member of [...this._members]) member._tell(type, message);
     else if (!this.#isOpen) return;
@@ -183,7 +185,7 @@ export class Channel {
   }
 
   /** @param {Record<string, any>} answer @param {Cursor | undefined} asked @param {Subscription[]} askers */
-  #subscribed({ mode, cursor }, asked, askers) {
+  #subscribed({ mode, cursor, frozen = false }, asked, askers) {
     const request = this.#requests; // listeners may open and close subscriptions, and the client
     const isDelta = mode === 'delta';
     if (!isDelta && Object.values(asked ?? {}).some(Boolean)) {
@@ -192,6 +194,7 @@ export class Channel {
       askers = this._readers.filter((reader) => !reader._isPlaced && JSON.stringify(this.#startOf(reader)) === '{}');
     }
     const start = (this._cursor = { ...(isDelta && asked), ...cursor });
+    this.#setFrozen(frozen);
     for (const reader of askers) reader._place(start, isDelta);
     if (request !== this.#requests) return;
     const isBehind = (reader) =>
@@ -201,6 +204,13 @@ export class Channel {
     this.complete = false;
     this.#askPresence();
     for (const reader of this._readers) if (request === this.#requests) reader._replay();
+  }
+
+  /** @param {boolean} frozen */
+  #setFrozen(frozen) {
+    if (frozen === this.frozen) return;
+    this.frozen = frozen;
+    for (const member of [...this._members]) member._tell('frozen', frozen);
   }
 
   #strokes(strokes) {

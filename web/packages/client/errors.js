@@ -9,7 +9,7 @@ export class InkmeshError extends Error {
     super(`${code}: ${message}`);
     this.name = 'InkmeshError';
     this.code = code;
-    /** With `unavailable`: the temporary error of the last node that answered, such as `storage_full`. */
+    /** With `unavailable`: the temporary error of the last node that answered, such as `storage_full` or `drawing_frozen`. */
     this.trouble = cause?.trouble;
     /** The drawing's size limit in bytes, if that was reached. */
     this.limit = cause?.limit;
@@ -27,8 +27,14 @@ export function parseReason(reason = '') {
   return { text, problem, limit: limit && +limit };
 }
 
+/** The `problem` of a change that waits because its drawing is frozen. */
+export const FROZEN = 'drawing_frozen';
+
 /** True if the same request may succeed later. */
 export const isTemporary = (code) => ['rate_limited', 'unavailable', 'storage_full'].includes(code);
+
+/** What a temporary error says to the application. @param {{code?: string, problem?: string}} error */
+export const troubleOf = ({ code, problem }) => (problem === FROZEN ? problem : code);
 
 /** Whether nodes accept a name of at most so many characters. */
 export const isName = (name, most) => /^[\w.:-]+$/.test(name) && !(name.length > most);

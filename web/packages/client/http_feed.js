@@ -62,6 +62,7 @@ export class Feed {
   #recent;
   /** @type {HttpCall | undefined} */
   #call;
+  #isFrozen = false;
   #isHeld = false;
   #isInterrupted = false;
   #isClosed = false;
@@ -181,7 +182,9 @@ export class Feed {
       const own = this.#cursor;
       reading.isBehind = own && Object.keys(cursor).some((origin) => cursor[origin] > (own[origin] ?? 0));
       this.#cursor ??= cursor;
-      if (this.#id === undefined) return;
+      // The state may have changed between two requests.
+      if (this.#id === undefined) return this.#tellFrozen(message.frozen === true);
+      this.#isFrozen = message.frozen === true;
       this.#link.deliver({ ...message, ...(own && { mode: 'delta', cursor: own }), id: this.#id });
       this.#id = undefined;
     } else if (type === 'stroke' || type === 'strokes') {
@@ -199,9 +202,16 @@ export class Feed {
       if (this.#complete || this.#complete === complete) return;
       this.#complete = complete;
       this.#link.deliver(message);
-    } else if (type === 'deleted') this.#end({ code: type });
+    } else if (type === 'frozen') this.#tellFrozen(message.frozen);
+    else if (type === 'deleted') this.#end({ code: type });
     // After an error the response ends. If its cause lasts, the next request is refused.
     else if (type !== 'error') this.#link.deliver(message);
+  }
+
+  /** @param {boolean} frozen */
+  #tellFrozen(frozen) {
+    if (frozen !== this.#isFrozen) this.#link.deliver({ type: 'frozen', channel: this.#channel, frozen });
+    this.#isFrozen = frozen;
   }
 
   /** @param {Record<string, any>} error */

@@ -2,7 +2,7 @@ import { Channel } from './channel.js';
 import { Alarm, systemClock } from './clock.js';
 import { Connection } from './connection.js';
 import { Emitter } from './emitter.js';
-import { InkmeshError, checkChannel, checkName, checkSize, isTemporary } from './errors.js';
+import { FROZEN, InkmeshError, checkChannel, checkName, checkSize, isTemporary, troubleOf } from './errors.js';
 import { failOver } from './failover.js';
 import { Fallback } from './fallback.js';
 import { socketOverHttp } from './http_socket.js';
@@ -154,7 +154,7 @@ export class InkmeshClient extends Emitter {
   /**
    * `waiting`: the number of publishes without an acknowledgement, with those of a closed tab that open() sends. `unkept`: how many of them are not in the storage either, so that
    * they would be lost if the page ended now. `trouble`: the error code for which a node delayed a
-   * publish; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
+   * publish, or `drawing_frozen`; undefined after the next acknowledgement. `reason`: why there has been no connection for some seconds, or, in the phase
    * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
    * `full`: the channels whose additions wait for room. `limit` is the drawing's size limit in bytes. Without it, the node's store is full.
    *
@@ -364,6 +364,22 @@ export class InkmeshClient extends Emitter {
   }
 
   /**
+   * Freezes a drawing with its files and its Yjs document. Needs `admin` on it. The changes of callers without `admin` then wait in their
+   * clients until unfreeze().
+   *
+   * @param {string} channel
+   * @returns {Promise<void>}
+   */
+  async freeze(channel) {
+    await this.#http(`${pathOf(channel)}/freeze`, json, 0, { method: 'POST' });
+  }
+
+  /** @param {string} channel @returns {Promise<void>} */
+  async unfreeze(channel) {
+    await this.#http(`${pathOf(channel)}/unfreeze`, json, 0, { method: 'POST' });
+  }
+
+  /**
    * Stores a file, such as an image, with the drawing.
    *
    * @param {string} channel
@@ -469,17 +485,17 @@ export class InkmeshClient extends Emitter {
         if (answer.ok) return await read(answer);
         // A load balancer answers without JSON. Only its limit for files is lasting.
         const foreign = () => ({ code: answer.status === 413 && 'too_large', message: answer.status });
-        const { code, limit: size, reasons, message = reasons } = await answer.json().catch(foreign);
+        const { code, problem, limit: size, reasons, message = reasons } = await answer.json().catch(foreign);
         reason = message;
         if (code && !isTemporary(code)) refusal = new InkmeshError(code, message);
-        if (code) cause = { trouble: code, limit: size };
+        if (code) cause = { trouble: troubleOf({ code, problem }), limit: size };
         throw new Error(message);
       } finally {
         silence.clear();
         this.#uploads -= bytes;
       }
     };
-    const isFinal = () => refusal || cause?.limit; // the other nodes have the same limit
+    const isFinal = () => refusal || cause?.limit || cause?.trouble === FROZEN; // the other nodes would say the same
     return failOver(() => this._nodes.inTurn(fetch), attempt, isFinal).catch(() => {
       throw refusal ?? new InkmeshError('unavailable', reason, cause);
     });

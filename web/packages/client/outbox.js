@@ -1,5 +1,5 @@
 import { Alarm } from './clock.js';
-import { InkmeshError, checkChannel, checkSize, isTemporary } from './errors.js';
+import { FROZEN, InkmeshError, checkChannel, checkSize, isTemporary, troubleOf } from './errors.js';
 import { REMOVES_BYTES_MAX } from './number_ranges.js';
 import { isUnwanted, recordOf, viewOf } from './outbox_entry.js';
 import { OutboxKeeper } from './outbox_keeper.js';
@@ -48,6 +48,7 @@ export class Outbox {
   #versions = new OutboxVersions(this.#store, (channel, removal) => this.add(channel, removal));
   /**
    * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
+   * The same for a frozen drawing, in which removals wait too.
    *
    * @type {Map<string, Waiting>}
    */
@@ -91,7 +92,9 @@ export class Outbox {
 
   /** The channels whose additions wait for room. @returns {{channel: string, limit?: number}[]} */
   get full() {
-    return [...this.#full.values()].map(({ channel, limit }) => ({ channel, limit }));
+    return [...this.#full.values()]
+      .filter(({ isFrozen }) => !isFrozen)
+      .map(({ channel, limit }) => ({ channel, limit }));
   }
 
   get #entries() {
@@ -274,7 +277,7 @@ export class Outbox {
         continue;
       }
       if (refused !== entry) {
-        if ((refused && isAddition) || this.#entries.has(entry.after)) continue;
+        if ((refused && (isAddition || refused.isFrozen)) || this.#entries.has(entry.after)) continue;
         // Later additions wait, too: they are painted in the order in which they are stored.
         if (previous && !isStored(previous)) break;
         if (entry.drops > this.#keeper.drops.done || (isAddition && unwanted.has(channel) && !entry.cancelled)) break;
@@ -337,15 +340,18 @@ export class Outbox {
   }
 
   /**
-   * All publishes wait for as long as the node asks. If that goes on, another node may accept them. A drawing's size limit is the same at
+   * All publishes wait for as long as the node asks. If that goes on, another node may accept them. A size limit or a freeze is the same at
    * every node, and concerns no other channel.
    */
-  #delay(entry, { code, limit, retry_ms: retryMs = 0 }) {
+  #delay(entry, error) {
+    const { code, limit, retry_ms: retryMs = 0 } = error;
     entry.dueAt = this.#inkmesh._clock.now() + Math.max(retryMs, RETRY_MS);
     entry.limit = limit;
-    this.trouble = code;
-    if (code === 'storage_full' && !this.#full.has(entry.channel)) this.#full.set(entry.channel, entry);
-    if (!limit) {
+    this.trouble = troubleOf(error);
+    entry.isFrozen = this.trouble === FROZEN;
+    if ((code === 'storage_full' || entry.isFrozen) && !this.#full.has(entry.channel))
+      this.#full.set(entry.channel, entry);
+    if (!limit && !entry.isFrozen) {
       this.#pausedUntil = entry.dueAt;
       if (code !== 'rate_limited') this.#leaving.setAtMost(this.#leaveAfterMs);
     }

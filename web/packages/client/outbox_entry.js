@@ -22,6 +22,7 @@
  * @property {number} dueAt
  * @property {number} [drops] It is held until the storage has forgotten so many dropped publishes.
  * @property {number} [limit] The drawing's size limit, if that has delayed it.
+ * @property {boolean} [isFrozen] Its last attempt was refused because the drawing is frozen.
  * @property {boolean} [isGuess] Its owner is.
  * @property {boolean} [isLoaded] An earlier page has made it.
  * @property {Waiting} [previous] The version that it replaces, while that waits.

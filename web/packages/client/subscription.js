@@ -10,6 +10,7 @@ import { Emitter } from './emitter.js';
  * @property {[news: {complete: boolean}]} live
  * @property {[signal: {client: string, user?: string, data: any, key?: string}]} signal
  * @property {[error: {code: string, message: string}]} refused
+ * @property {[frozen: boolean]} frozen
  * @property {[]} deleted
  * @property {[]} closed
  */
@@ -30,6 +31,7 @@ import { Emitter } from './emitter.js';
  *   - `signal`({client, user, data, key}): another client sent a signal.
  *   - `state`(): `state` or `complete` changed.
  *   - `refused`({code, message}): the node refused to open the channel, or a new token does not allow it any more.
+ *   - `frozen`(frozen): the drawing was frozen or unfrozen. For one that is frozen already, it comes before the first strokes.
  *   - `deleted`(): the channel was deleted for ever.
  *   - `closed`(): close() or client.unsubscribe() was called.
  */
@@ -79,6 +81,11 @@ export class Subscription extends Emitter {
   /** True if no acknowledged stroke is missing. @returns {boolean} */
   get complete() {
     return this.#hasStarted ? this.#complete : this.#shown.complete;
+  }
+
+  /** True while only callers with `admin` can change the drawing, as far as a node has told. @returns {boolean} */
+  get frozen() {
+    return this.#shared.frozen;
   }
 
   /** The strokes received so far: the highest seq of each origin, and the channel's label. @returns {Record<string, number>} */

@@ -3,6 +3,7 @@ import { KeyError } from './key.js';
 
 const PATH = /\/channels\/[^/]+\/(strokes|files)(?:\/([0-9a-f]{64}))?$/;
 const ABOUT_NODES = /\/(status|readyz)$/;
+const FREEZES = /\/channels\/[^/]+\/(un)?freeze$/;
 const TYPE_END = 10; // a line break: in a file as it is encrypted, its type stands before its bytes
 
 /**
@@ -85,7 +86,8 @@ export function encryptedFetch(fetch, strokes, sealer, crypto) {
     if (kind === 'files' && isRead && file) return download(address, file, options);
     if (kind === 'files' && !isRead) return upload(address, options);
     if (kind === 'strokes' && isRead) return history(address, options);
-    if (options.method === 'DELETE' || (isRead && ABOUT_NODES.test(pathname))) return fetch(address, options);
+    if (options.method === 'DELETE' || FREEZES.test(pathname) || (isRead && ABOUT_NODES.test(pathname)))
+      return fetch(address, options);
     // Nodes tell clients their addresses. No address may lead around the encryption.
     throw new Error(`this request cannot be encrypted: ${address}`);
   };

@@ -633,6 +633,19 @@ class Client:
         self._nodes.call("DELETE", target, self._retry_s)
 
     @_names_nearest_option
+    def freeze(self, channel: str | None = None, *, room: str | None = None) -> None:
+        """Freezes a drawing or a document: until unfreeze(), only callers with `admin` on it change it."""
+        self._post("freeze", channel, room)
+
+    def unfreeze(self, channel: str | None = None, *, room: str | None = None) -> None:
+        """Ends freeze(). The changes that have waited in clients are stored then."""
+        self._post("unfreeze", channel, room)
+
+    def _post(self, action: str, channel: str | None, room: str | None) -> None:
+        if bool(channel) == bool(room):
+            raise ValueError(f"{action}() needs either a channel or a room")
+        self._nodes.call("POST", f"/channels/{_part(channel or channel_of_room(room or ''))}/{action}", self._retry_s)
+
     def follow(self, store: Store, *, prefix: str = "", feed: bool = True, from_now: bool = False, until_idle: bool = False,
                every_s: float = 1, stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
                on_error: Callable[[Exception, Row | None], None] | None = None) -> None:

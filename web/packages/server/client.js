@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jsonOf, optionsOf, refuseSurplus } from './arguments.js';
 import * as calls from './calls.js';
-import { channelPath, documentPath, withQuery } from './names.js';
+import { channelOfRoom, channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
 import { Reader } from './reader.js';
 import { readDocument, readHistory, readList } from './reads.js';
@@ -179,6 +179,27 @@ export class Client {
     refuseSurplus('delete()', surplus);
     const path = typeof name === 'string' ? channelPath(name) : documentPath(optionsOf(calls.DELETE, name).room);
     await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
+  }
+
+  /**
+   * Freezes a drawing or a document: until unfreeze(), only callers with `admin` on it change it.
+   *
+   * @param {string | {room: string}} name A channel, or a room.
+   * @returns {Promise<void>}
+   */
+  async freeze(name) {
+    await this.#post(name, 'freeze');
+  }
+
+  /** @param {string | {room: string}} name @returns {Promise<void>} */
+  async unfreeze(name) {
+    await this.#post(name, 'unfreeze');
+  }
+
+  /** @param {string | {room: string}} name @param {string} action */
+  #post(name, action) {
+    const channel = typeof name === 'string' ? name : name?.room && channelOfRoom(name.room);
+    return this.#nodes.call(`${channelPath(channel)}/${action}`, { method: 'POST', retryMs: this.#retryMs });
   }
 
   /**

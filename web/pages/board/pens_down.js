@@ -1,4 +1,4 @@
-// Pens down on the board. The binding's `readOnly` would take back what is not stored yet, so only the editor changes to its view mode.
+// Pens down on the board. The binding's `readOnly` would take back the changes that wait, so only the editor changes to its view mode.
 import { useEffect, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { componentOf } from '../../packages/excalidraw/undo.js';

@@ -10,7 +10,7 @@ const PATIENCE_MS = 15_000; // a load balancer needs some seconds to notice a de
 const HOME_MS = 3_000; // until other nodes are asked for the list of nodes
 const PAUSE_MS_MAX = 500;
 
-/** @typedef {InkmeshError & {status?: number}} CallError `status`: of the answer, if there was one. */
+/** @typedef {InkmeshError & {status?: number, problem?: string}} CallError Both are those of the answer, if there was one. */
 
 /** @type {Promise<NodeList | undefined> | undefined} */
 let learning;
@@ -76,8 +76,8 @@ export async function callNodes(method, path, { token, body, patienceMs = PATIEN
     if (!isDown) answering = address;
     if (answer.ok) return answer;
     const refusal = await answer.json().catch(() => undefined); // a proxy sends HTML
-    const { code = 'refused', message = `HTTP ${answer.status}` } = refusal ?? {};
-    if (!isDown) throw Object.assign(new InkmeshError(code, message), { status: answer.status });
+    const { code = 'refused', problem, message = `HTTP ${answer.status}` } = refusal ?? {};
+    if (!isDown) throw Object.assign(new InkmeshError(code, message), { status: answer.status, problem });
     reason = message;
     throw new InkmeshError('unavailable', reason);
   };

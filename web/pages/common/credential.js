@@ -62,11 +62,6 @@ export class Credential {
     return this.owner?.id ?? this.claims.sub;
   }
 
-  /** Whether nodes put a `user` on this page's strokes. */
-  get hasUser() {
-    return this.named?.isNamed ?? Boolean(this.claims.sub);
-  }
-
   /** The option `user` of open(): waiting changes are sent only with a token of the same person for the same board. */
   get storageUser() {
     return this.#storageUserOf(this.user ?? this.named?.person.id);

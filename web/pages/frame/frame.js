@@ -4,6 +4,7 @@ import { Visit } from '../list/visit.js';
 import { Emitter } from '../../packages/client/emitter.js';
 import { addressWithoutToken, homeAddress, isGenerated, showAddress } from '../common/address.js';
 import { atMost } from '../common/at_most.js';
+import { callNodes } from '../common/calls.js';
 import { fileNameOf, saveFile } from '../common/files.js';
 import { FullPanel } from './full_panel.js';
 import { fullInWords } from '../common/full_words.js';
@@ -20,10 +21,10 @@ import { whyRefused } from './link_words.js';
 import { ownLook, renameSelf } from '../common/look.js';
 import { describe } from '../common/mark.js';
 import { keepForOffline } from '../common/offline.js';
-import { followPens } from '../common/pens.js';
+import { oldPensOfDrawing } from './old_pens.js';
 import { PensSwitch } from './pens_switch.js';
 import { PeoplePanel } from './people_panel.js';
-import { currentPerson, isSignedOut, ownerOf, publicIdOf, watchPerson } from '../common/session.js';
+import { currentPerson, isSignedOut, publicIdOf, watchPerson } from '../common/session.js';
 import { SharePanel } from './share_panel.js';
 import { language } from '../common/texts.js';
 import '../common/theme.js';
@@ -39,8 +40,6 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[title: string]} rename The person wants another title. Call showTitle() with it.
  * @property {[look: {name: string, color: string}]} look The person has another name.
  * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
- * @property {[isDown: boolean]} pens The person has used the switch "Pens down". Call showPens() with its state.
- * @property {[isReadOnly: boolean]} readOnly `isReadOnly` has changed.
  * @property {[isWatching: boolean]} watching `isWatching` has changed.
  * @property {[]} done The editor should take the focus.
  * @property {[]} access `links.access` has arrived.
@@ -57,7 +56,7 @@ export class Frame {
   look;
   /** Empty if there is none. */
   title = '';
-  /** The pens are down for this person. The editor takes no input, but still saves what waits. */
+  /** The pens are down for this person. The editor takes no input, and what is not saved yet waits. */
   isWatching = false;
   /** This person lacks the right to write, and so nodes refuse her the history. */
   isReadOnly = false;
@@ -68,8 +67,8 @@ export class Frame {
   unsaved = () => [];
   #texts;
   #pens;
-  #arePensDown = false;
-  #hasOwner;
+  /** Tells whether the drawing is frozen. @type {import('../../packages/client/subscription.js').Subscription | undefined} */
+  #subscription;
   #fullPanel;
   /** Why the changes that wait have found no room. @type {import('../common/full_words.js').Full | undefined} */
   #full;
@@ -148,8 +147,7 @@ export class Frame {
     });
     this.#fullPanel = new FullPanel(texts, { download: () => this.#download(), makeRoom: () => this.makeRoom() });
     this.header.actions.before(this.#fullPanel.button, this.#fullPanel.panel);
-    this.#hasOwner = ownerOf(name) !== undefined;
-    this.#pens = new PensSwitch(texts, (isDown) => this.#events.emit('pens', isDown));
+    this.#pens = new PensSwitch(texts, (isDown) => this.#freeze(isDown));
     this.header.actions.before(this.#pens.button, this.#pens.notice);
     this.header.element.append(leave.button);
     this.header.home.addEventListener('click', (event) => this.#goHome(event));
@@ -216,10 +214,11 @@ export class Frame {
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
       mark.advice = mark.detail = this.#texts.storageFailed;
     const wasWatching = this.isWatching;
-    this.isWatching = this.#arePensDown && !this.links.mayAdminister;
+    const isDown = this.#subscription?.frozen === true;
+    this.isWatching = isDown && !this.links.mayAdminister;
     const isWatching = this.isWatching && !isShut;
     if (isWatching && mark.advice === this.#texts.goOn) mark.advice = mark.detail = '';
-    this.#pens.show({ isDown: this.#arePensDown, maySwitch: this.#maySwitchPens && !isShut, isWatching });
+    this.#pens.show({ isDown, maySwitch: this.#maySwitchPens && !isShut, isWatching });
     const person = { mayMakeRoom: this.makeRoom !== undefined, isText: this.#isText };
     const full = this.#full && !isShut ? fullInWords(this.#full, person, this.#texts, language) : undefined;
     this.#fullPanel.show(full);
@@ -234,18 +233,38 @@ export class Frame {
     if (this.isWatching !== wasWatching) this.#events.emit('watching', this.isWatching);
   }
 
-  /** @param {boolean} isDown As the drawing has stored it. */
-  showPens(isDown) {
-    if (isDown === this.#arePensDown) return;
-    this.#arePensDown = isDown;
-    this.showState(...this.#shown);
+  /**
+   * Shows "Pens down" while the drawing is frozen.
+   *
+   * @param {import('../../packages/client/subscription.js').Subscription} subscription
+   * @param {import('./old_pens.js').OldPens} old
+   */
+  followPens(subscription, old) {
+    this.#subscription = subscription;
+    this.#pens.followOld(old);
+    const show = () => {
+      const { credential } = this;
+      // The owner has come by her own edit link, whose changes nodes now refuse. Her waiting changes are kept for the next page.
+      if (subscription.frozen && credential.owner && credential.link && credential.allows(['write'])) {
+        showAddress(addressWithoutToken());
+        location.reload();
+      }
+      this.showState(...this.#shown);
+    };
+    subscription.on('frozen', show);
+    if (subscription.frozen) show();
   }
 
-  /** Where everybody administers the drawing, nobody would have to watch. On a drawing with an owner, only strokes with a user count. */
+  /** @param {boolean} isFrozen */
+  async #freeze(isFrozen) {
+    const path = `channels/${this.#subscription.channel}/${isFrozen ? 'freeze' : 'unfreeze'}`;
+    await callNodes('POST', path, { token: await this.credential.strongest() });
+  }
+
+  /** Where everybody administers the drawing, nobody would have to watch. */
   get #maySwitchPens() {
-    const { credential, links } = this;
-    const counts = !this.#hasOwner || credential.hasUser;
-    return links.mayAdminister && !links.isEverybodyAdmin && counts && !this.#shown[0].readOnly;
+    const { links } = this;
+    return links.mayAdminister && !links.isEverybodyAdmin && !this.#shown[0].readOnly;
   }
 
   /** Opens the dialog "Make room". Undefined unless this person may use it. */
@@ -394,12 +413,7 @@ export class Frame {
       showTitle();
     });
     title.watch(showTitle);
-    const switchPens = followPens(drawing, {
-      hasOwner: this.#hasOwner,
-      maySwitch: () => this.#maySwitchPens,
-      show: (isDown) => this.showPens(isDown),
-    });
-    this.on('pens', switchPens);
+    this.followPens(subscription, oldPensOfDrawing(drawing));
 
     // A shape that is being dragged counts as waiting, but not for a node.
     const noteGesture = (/** @type {PointerEvent} */ { buttons }) => {

@@ -1,11 +1,9 @@
 // Renames and duplicates boards and pads without an editor. The start page loads this on demand.
 import { Drawing } from '../../packages/client/drawing.js';
-import { InkmeshError } from '../../packages/client/errors.js';
+import { FROZEN, InkmeshError } from '../../packages/client/errors.js';
 import { InkmeshClient } from '../../packages/client/inkmesh_client.js';
 import { channelOf, homeAddress } from '../common/address.js';
 import { learnOtherNodes } from '../common/calls.js';
-import { pensIn } from '../common/pens.js';
-import { ownerOf } from '../common/session.js';
 import { titleData } from '../common/title.js';
 import { encrypted, newKey } from '../../packages/encrypted/index.js';
 import { removesOf } from '../../packages/excalidraw/elements.js';
@@ -25,6 +23,8 @@ class Connection {
   #client;
   #channel;
   #signal;
+  /** Rejects when a publish has met a frozen drawing, because the work would wait for a long time. @type {Promise<never>} */
+  #frozen;
 
   /** @template T @param {Place} place @param {AbortSignal} signal @param {(connection: Connection) => Promise<T>} use */
   static async to({ kind, name, token, key, stay }, signal, use) {
@@ -44,6 +44,8 @@ class Connection {
     this.#client = client;
     this.#channel = channel;
     this.#signal = signal;
+    const error = Object.assign(new InkmeshError('rate_limited', 'the drawing is frozen'), { problem: FROZEN });
+    this.#frozen = new Promise((_, reject) => client.on('state', ({ trouble }) => trouble === FROZEN && reject(error)));
   }
 
   /** @template T @param {() => Promise<T>} call @param {number} [limitMs] HTTP calls have their own limit. @returns {Promise<T>} */
@@ -81,10 +83,8 @@ class Connection {
 
   /** @param {unknown} data @param {import('../../packages/client/number_ranges.js').Removes} [removes] */
   publish(data, removes) {
-    return this.#cancellable(
-      () => this.#client.publish(this.#channel, data, { removes, replace: false }).acked,
-      STALLED_MS,
-    );
+    const publish = () => this.#client.publish(this.#channel, data, { removes, replace: false }).acked;
+    return this.#cancellable(() => Promise.race([publish(), this.#frozen]), STALLED_MS);
   }
 
   /** @param {string} hash @returns {Promise<Blob>} */
@@ -98,12 +98,10 @@ class Connection {
   }
 }
 
-/** @param {Place} place @param {string} title @param {Progress} progress @param {boolean} isGuest Pens down stops a guest. */
-export function rename(place, title, { signal }, isGuest) {
+/** @param {Place} place @param {string} title @param {Progress} progress */
+export function rename(place, title, { signal }) {
   return Connection.to(place, signal, async (drawing) => {
     const { strokes } = await drawing.read();
-    if (isGuest && pensIn(strokes, ownerOf(place.name) !== undefined) === 'down')
-      throw new InkmeshError('pens_down', 'the pens are down');
     await drawing.publish(titleData(title), removesOf(strokes.filter(isTitle)));
   });
 }

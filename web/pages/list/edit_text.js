@@ -50,10 +50,9 @@ export async function readWords(place, bytesMax, length) {
   return words.replace(/\s+/g, ' ').trim().slice(0, length);
 }
 
-/** @param {Place} place @param {string} title @param {Progress} progress @param {boolean} isGuest Pens down stops a guest. */
-export async function rename(place, title, { signal }, isGuest) {
+/** @param {Place} place @param {string} title @param {Progress} progress */
+export async function rename(place, title, { signal }) {
   const doc = await documentIn(await request(place));
-  if (isGuest && doc.getMap('inkmesh').get('pens') === 'down') throw new InkmeshError('pens_down', 'the pens are down');
   const before = encodeStateVector(doc);
   doc.getMap('inkmesh').set('title', title);
   await write(place, encodeStateAsUpdate(doc, before), signal);
@@ -65,7 +64,7 @@ export async function duplicate(from, to, title, { signal, report }) {
   if (answer.headers.get('inkmesh-complete') === 'false')
     throw new InkmeshError('unavailable', 'parts of the text are on nodes that do not answer');
   const doc = await documentIn(answer);
-  doc.getMap('inkmesh').clear(); // the original's settings, such as pens down
+  doc.getMap('inkmesh').clear(); // the original's settings
   doc.getMap('inkmesh').set('title', title);
   doc.getMap('inkmesh').set('changedAt', Date.now());
   report(0.5);

@@ -1,5 +1,4 @@
 // What takes room in a drawing, and what a permanent removal would free. remover.js carries it out.
-import { pensIn } from '../common/pens.js';
 import { elementOf } from '../../packages/excalidraw/elements.js';
 import { peopleOf } from '../common/steps.js';
 
@@ -60,16 +59,6 @@ const imageOf = ({ data }) => data?.f?.id;
 const shownBy = (strokes) => new Set(strokes.flatMap((stroke) => elementOf(stroke)?.fileId ?? []));
 
 /**
- * The stroke that decides whether the pens are down. One that names files is a vandal's way to keep them.
- *
- * @param {Stroke[]} today
- */
-function currentPens(today) {
-  const all = today.filter((stroke) => pensIn([stroke], false) && filesIn(stroke.data).length === 0);
-  return all.findLast(({ user }) => user) ?? all.at(-1);
-}
-
-/**
  * Spares the strokes of images that a remaining shape shows, and that would have no other stroke.
  *
  * @param {(stroke: Stroke) => boolean} isWanted
@@ -99,7 +88,6 @@ export function planRoom(timeline, sizes, { unsaved, user, now }) {
   const all = strokesIn(timeline);
   const today = new Set(timeline.at(Infinity));
   const facts = new Map(all.map((one) => [one, { bytes: sizeOf(one), files: filesIn(one.data) }]));
-  const pens = currentPens([...today]);
   const own = unsaved.map((data) => ({ data }));
   /** @param {Stroke[]} strokes @param {string[]} files */
   const bytesOf = (strokes, files) =>
@@ -108,7 +96,7 @@ export function planRoom(timeline, sizes, { unsaved, user, now }) {
 
   /** @param {Plan['kind']} kind @param {Stroke[]} wanted @param {{name?: string, user?: string}} [person] @returns {Plan[]} Empty if it removes no stroke. */
   const plan = (kind, wanted, person) => {
-    const keys = new Set(wanted.filter((one) => one !== pens).map(keyOf));
+    const keys = new Set(wanted.map(keyOf));
     const isMeant = sparingImages((one) => keys.has(keyOf(one)), timeline, unsaved);
     const [meant, kept] = [all.filter(isMeant), all.filter((one) => !isMeant(one))];
     const named = new Set([...kept.flatMap((one) => facts.get(one).files), ...filesIn(unsaved)]);

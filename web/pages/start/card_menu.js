@@ -1,4 +1,5 @@
 // The menu of a card, and what its items do.
+import { FROZEN } from '../../packages/client/errors.js';
 import { belongsTo } from '../common/address.js';
 import { callNodes } from '../common/calls.js';
 import { icon } from '../common/dom.js';
@@ -99,7 +100,7 @@ export class CardMenu {
         await this.#removeDeleted(card);
       });
     } catch (error) {
-      if (error.code === 'pens_down') say(this.#texts.pensWatch);
+      if (error.problem === FROZEN) say(this.#texts.pensWatch);
       else if (error.name !== 'AbortError') say(`${failure} (${error.message})`);
     }
     await refresh();
@@ -115,9 +116,8 @@ export class CardMenu {
     const texts = this.#texts;
     const title = await askTitle(texts, { action: texts.rename, warnings: [] }, entry.title ?? '');
     if (title === undefined) return;
-    const isGuest = !this.#rights.allows(entry, 'admin');
     await withProgress(texts, texts.rename, async (progress) =>
-      (await editorOf(entry)).rename(await this.#withToken(entry, 'write'), title, progress, isGuest),
+      (await editorOf(entry)).rename(await this.#withToken(entry, 'write'), title, progress),
     );
     changed?.({ ...entry, title });
     for (const user of shownUsers())

@@ -1,5 +1,6 @@
-// While a text or the server is full, nodes close the connection at each edit that adds something.
+// While a text or the server is full, nodes close the connection at each edit that adds something. While it is frozen, they do at any edit.
 import * as Y from 'yjs';
+import { FROZEN, parseReason } from '../../packages/client/errors.js';
 import { pathOf } from '../list/links.js';
 import { callNodes } from '../common/calls.js';
 import { fullInReason } from '../common/full_words.js';
@@ -25,23 +26,24 @@ function withoutDeleted(doc, clock) {
  * refused. So they go over HTTP, which does not disturb the provider's count of unsaved changes.
  *
  * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
- * @param {(full: import('../common/full_words.js').Full | undefined) => void} report Called after each refusal, and when all is saved.
+ * @param {(full: import('../common/full_words.js').Full | undefined, isRefused: boolean) => void} report Called after each
+ *     refusal, and when all is saved.
  */
 export function watchFull(provider, report) {
   const { document: doc, configuration } = provider;
   const socket = configuration.websocketProvider;
   const { delay } = socket.configuration;
-  let isFull = false;
+  let isRefused = false;
   let isSending = false;
   /** This page's clock when all was saved. */
   let savedClock = 0;
   let hasDeletedUnsaved = false;
 
-  /** @param {import('../common/full_words.js').Full | undefined} full */
-  const set = (full) => {
-    isFull = full !== undefined;
-    socket.setConfiguration({ delay: isFull ? RETRY_MS : delay });
-    report(full);
+  /** @param {boolean} isRefusal @param {import('../common/full_words.js').Full} [full] */
+  const set = (isRefusal, full) => {
+    isRefused = isRefusal;
+    socket.setConfiguration({ delay: isRefused ? RETRY_MS : delay });
+    report(full, isRefused);
   };
   /** @param {Uint8Array} update */
   const post = async (update) => {
@@ -62,7 +64,7 @@ export function watchFull(provider, report) {
     if (!provider.synced || provider.unsyncedChanges > 0) return;
     savedClock = Y.getState(doc.store, doc.clientID);
     hasDeletedUnsaved = false;
-    if (isFull) set(undefined);
+    if (isRefused) set(false);
   };
 
   doc.on('update', (_, __, ___, { deleteSet }) => {
@@ -70,9 +72,8 @@ export function watchFull(provider, report) {
   });
   provider.on('close', ({ event }) => {
     const full = fullInReason(event?.reason);
-    if (!full) return;
-    set(full);
-    if (!isSending) void sendDeletions();
+    if (full || parseReason(event?.reason).problem === FROZEN) set(true, full);
+    if (full && !isSending) void sendDeletions();
   });
   provider.on('unsyncedChanges', check);
   provider.on('synced', check);

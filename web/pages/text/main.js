@@ -11,6 +11,7 @@ import { addressWithoutToken, homeAddress, pageAddress, showAddress } from '../c
 import { atMost } from '../common/at_most.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../frame/frame.js';
+import { oldPensOfText } from '../frame/old_pens.js';
 import { identityOf } from '../common/identity.js';
 import { Popup } from '../common/popup.js';
 import { confirmUser, findUser, socketOf } from '../common/proxy_user.js';
@@ -158,10 +159,7 @@ frame.on('rename', (title) => facts.set('title', title));
 frame.on('look', (look) => editor.commands.updateUser(look));
 frame.on('done', () => editor.commands.focus());
 
-const showPens = () => frame.showPens(facts.get('pens') === 'down');
-facts.observe(showPens);
-showPens();
-frame.on('pens', (isDown) => facts.set('pens', isDown ? 'down' : 'up'));
+frame.followPens(channel.subscription, oldPensOfText(facts));
 
 showPeople(frame, provider, channel);
 keepHistory(texts, { frame, editor, provider, facts, copy, ...channel });

@@ -203,8 +203,8 @@ export function watchSaving(provider, { copy, isUnsaved, isGuest, noteUnsaved },
   });
   provider.on('unsyncedChanges', () => update());
   provider.on('close', awaitConnection);
-  watchFull(provider, (full) => {
-    if (!full) return update({ full });
+  watchFull(provider, (full, isRefused) => {
+    if (!isRefused) return update({ full });
     // A node has answered, so the page is not offline.
     clearTimeout(timer);
     timer = undefined;
