@@ -139,6 +139,11 @@ class Claims : public Members {
  public:
   explicit Claims(std::string_view json) : Members(json, "the token's payload") {}
 
+  static bool has_admin(const std::shared_ptr<const Rights>& rights) {
+    const auto is_admin = [](const auto& pattern) { return pattern.second == Right::admin; };
+    return rights != nullptr && std::any_of(rights->patterns().begin(), rights->patterns().end(), is_admin);
+  }
+
   /// Without its key and its digests.
   Token token() {
     Token token{identifier("jti"), user(), rights(), rooms(), seconds("iat"), seconds("exp")};
@@ -147,6 +152,11 @@ class Claims : public Members {
       if (sign_in == name_of(known)) token.sign_in = known;
     }
     token.maker = maker_in(own_text(kMakerClaim));
+    // Its issuer wants to forbid what `admin` allows, so ignoring the claim would give more than was meant.
+    const JsonSlice* const keeps_history = find("inkmesh_keep_history");
+    if (keeps_history != nullptr && keeps_history->text == "true" &&
+        (has_admin(token.rights) || has_admin(token.rooms)))
+      fail("inkmesh_keep_history no longer limits admin: give write, which cannot delete or remove permanently");
     return token;
   }
 

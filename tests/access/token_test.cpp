@@ -190,6 +190,15 @@ TEST_F(TokenTest, WrongClaimsAreNamed) {
   EXPECT_EQ(verdict(hs256(R"({"aud":["x","inkmesh"],"exp":1800000060,"channels":{}})")), "accepted");
 }
 
+TEST_F(TokenTest, AdminThatWasMeantToKeepTheHistoryIsRefused) {
+  const auto with = [&](const std::string& rights) {
+    return hs256(R"({"aud":"inkmesh","exp":1800000060,"inkmesh_keep_history":true,)" + rights + '}');
+  };
+  refuses(with(R"("channels":{"a":"write","b":"admin"})"), "give write");
+  refuses(with(R"("rooms":{"a":"admin"})"), "give write");
+  EXPECT_EQ(verdict(with(R"("channels":{"a":"write"})")), "accepted");
+}
+
 TEST_F(TokenTest, NullIsAbsent) {
   EXPECT_EQ(verdict(hs256(claims(R"(,"sub":"u42","name":null,"color":null)"))), "accepted");
   EXPECT_EQ(verdict(hs256(claims(R"(,"sub":null,"jti":null,"iat":null,"nbf":null,"rooms":null)"))), "accepted");
