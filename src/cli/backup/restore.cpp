@@ -89,7 +89,7 @@ void require_no_store(const std::string& folder) {
 /// Returns the backup's damage; empty: it has none.
 std::string check_before_restore(BackupFolder& backup, std::uint64_t map_bytes, Console& console) {
   try {
-    // A store that is fuller than 80 % deletes its history.
+    // A store that is fuller than 80 % is a health problem.
     if (const std::uint64_t needed = backup.file().used_bytes() / 4 * 5; needed > map_bytes)
       throw UsageError("storage.map_size: expected at least " + size_text(needed) + " for this backup, found " +
                        size_text(map_bytes));
