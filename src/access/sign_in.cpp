@@ -45,7 +45,7 @@ SignedToken sign_as_link(const TokenChecker& tokens, const Token& link) {
   if (!link.id.empty()) claims.member("jti", link.id);
   if (link.user != nullptr) add_user(claims, *link.user);
   if (!link.maker.digests.empty()) claims.member(kMakerClaim, claim_of(link.maker));
-  claims.member("inkmesh_keep_history", true);  // or the link could destroy a history at a node that awaits its upgrade
+  if (!has_any_admin(link)) claims.member(kKeepHistoryClaim, true);
   add_rights(claims, "channels", link.rights.get());
   add_rights(claims, "rooms", link.rooms.get());
   return {tokens.sign(claims.end_object().take()), link.expires_s};

@@ -139,11 +139,6 @@ class Claims : public Members {
  public:
   explicit Claims(std::string_view json) : Members(json, "the token's payload") {}
 
-  static bool has_admin(const std::shared_ptr<const Rights>& rights) {
-    const auto is_admin = [](const auto& pattern) { return pattern.second == Right::admin; };
-    return rights != nullptr && std::any_of(rights->patterns().begin(), rights->patterns().end(), is_admin);
-  }
-
   /// Without its key and its digests.
   Token token() {
     Token token{identifier("jti"), user(), rights(), rooms(), seconds("iat"), seconds("exp")};
@@ -153,9 +148,8 @@ class Claims : public Members {
     }
     token.maker = maker_in(own_text(kMakerClaim));
     // Its issuer wants to forbid what `admin` allows, so ignoring the claim would give more than was meant.
-    const JsonSlice* const keeps_history = find("inkmesh_keep_history");
-    if (keeps_history != nullptr && keeps_history->text == "true" &&
-        (has_admin(token.rights) || has_admin(token.rooms)))
+    const JsonSlice* const keeps_history = find(kKeepHistoryClaim);
+    if (keeps_history != nullptr && keeps_history->text == "true" && has_any_admin(token))
       fail("inkmesh_keep_history no longer limits admin: give write, which cannot delete or remove permanently");
     return token;
   }
@@ -362,6 +356,14 @@ std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text,
       std::find_if(keys_.begin(), keys_.end(), [&](const Key& key) { return suits(key) && key.signature.fits(*jws); });
   if (signer == keys_.end()) return "the token's signature does not fit the node's key";
   return check_claims(jws->payload, signer->hash, now_s);
+}
+
+bool has_any_admin(const Token& token) {
+  const auto has_admin = [](const std::shared_ptr<const Rights>& rights) {
+    const auto is_admin = [](const auto& pattern) { return pattern.second == Right::admin; };
+    return rights != nullptr && std::any_of(rights->patterns().begin(), rights->patterns().end(), is_admin);
+  };
+  return has_admin(token.rights) || has_admin(token.rooms);
 }
 
 bool TokenChecker::has_signed(const std::string& text) const {

@@ -37,6 +37,9 @@ inline constexpr std::string_view kSignInClaim = "inkmesh_sign_in";
 /// The value of that claim.
 std::string_view name_of(SignIn sign_in);
 
+/// Without it, a link could destroy a history at a node that still awaits its upgrade.
+inline constexpr std::string_view kKeepHistoryClaim = "inkmesh_keep_history";
+
 /// The content of a valid token.
 struct Token {
   std::string id;  ///< `jti`; empty: none
@@ -53,6 +56,9 @@ struct Token {
   LinkMaker maker = {};  ///< of a link from POST /links
 };
 using TokenPtr = std::shared_ptr<const Token>;
+
+/// True if it gives `admin` on any channel or room.
+bool has_any_admin(const Token& token);
 
 /// The time that revocations compare with their `before`: the token's `iat`, or 0 while that lies too far ahead to be true.
 std::int64_t issue_time(const Token& token, std::int64_t now_s);
