@@ -242,6 +242,26 @@ TEST(DamagedRecords, AStrokeThatIsDamagedOnEveryDiskIsTheOnlyOneThatIsLost) {
   EXPECT_TRUE(drawing.scene.holds());
 }
 
+TEST(DamagedRecords, AreFetchedFromTheMemoryOfANodeWhoseRecordIsDamagedToo) {
+  TwentyStrokes drawing(2);
+  World& world = drawing.scene.world;
+  SimClient& author = world.client("second-author", drawing.first);
+  author.set_stay(true);
+  author.publish(kDrawing);
+  ASSERT_TRUE(drawing.scene.acknowledged(author, 5_s));
+  // Only the first node has it in memory now, and keeps it while the drawing is busy.
+  drawing.restart(drawing.second, false);
+  for (int i = 0; i < 4; ++i) {
+    author.publish(kDrawing);
+    world.run_for(500_ms);
+  }
+  ASSERT_TRUE(world.damage_everywhere(kDrawing, drawing.origin, 21));
+  drawing.check_finds(drawing.second, 21);
+  EXPECT_TRUE(world.run_until_true([&] { return drawing.store(drawing.second).damaged() == 0; }, 200_ms))
+      << "the first answer has the stroke: a delayed denial would make the node give it up";
+  EXPECT_EQ(drawing.lost_at(drawing.second), 0U);
+}
+
 TEST(DamagedRecords, AreFetchedFromANodeThatIsNoHome) {
   TwentyStrokes drawing;
   const NodeIndex other = drawing.scene.non_home(kDrawing);
