@@ -39,15 +39,20 @@ bool is_late_version(const Checker::ChannelRecord& record, const Checker::Sent& 
   if (sent.data.empty() || sent.removes == nullptr) return false;
   if (const std::string* const shape = core::replacement_mark_in(*sent.removes))
     return core::is_finished(record.removed, *shape);
-  const auto is_gone = [&record](const std::pair<Origin, Seq>& place) {
-    const auto log = record.strokes.find(place.first);
-    if (log == record.strokes.end() || log->second.size() < place.second) return false;
-    const StrokePtr& stroke = log->second[place.second - 1];
-    return core::is_marked(record.removed, place.first, place.second, core::kExpunged) ||
+  if (!sent.replaces) return false;
+  const auto is_gone = [&record](const Origin& origin, Seq seq, const StrokePtr& stroke) {
+    return core::is_marked(record.removed, origin, seq, core::kExpunged) ||
            (stroke != nullptr && !stroke->data.empty() && core::is_finished(record.removed, core::shape_of(*stroke)));
   };
-  const auto replaced = core::strokes_in(*sent.removes, SIZE_MAX);
-  return sent.replaces && std::any_of(replaced.begin(), replaced.end(), is_gone);
+  // A liar's ranges can be far longer than the log.
+  for (const auto& [origin, strokes] : record.strokes) {
+    for (const NumberRange& range : sent.removes->of(origin)) {
+      for (Seq seq = range.first; seq <= std::min<Seq>(range.last, strokes.size()); ++seq) {
+        if (is_gone(origin, seq, strokes[seq - 1])) return true;
+      }
+    }
+  }
+  return false;
 }
 
 /// A node may count a copy on a lost disk until it notices that the peer has restarted.
