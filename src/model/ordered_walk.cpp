@@ -28,6 +28,7 @@ OrderedWalk::OrderedWalk(Direction direction, std::vector<Part> parts, std::size
     : is_forward_(direction == Direction::forward),
       budget_(std::min(std::clamp<Seq>(parts.size(), 1, 4) * std::min<Seq>(expected, kWindowNumbersMax),
                        kWindowNumbersMax)),
+      share_max_(expected),
       width_(is_forward_ ? kOriginsReadUnseen : 4) {
   for (Part& part : parts) {
     if (part.after >= part.last) continue;
@@ -77,7 +78,7 @@ OrderedWalk::Window OrderedWalk::next_window() const {
   Cursor::Map after;
   Cursor::Map upto;
   for (const Log* const log : chosen) {
-    const Seq count = std::min(1 + spare * log->weight / weights, log->last - log->after);
+    const Seq count = std::min({1 + spare * log->weight / weights, share_max_, log->last - log->after});
     const Seq before_first = is_forward_ ? log->after : log->last - count;
     if (before_first != 0) after.emplace_back(log->origin, before_first);
     upto.emplace_back(log->origin, before_first + count);
@@ -172,7 +173,7 @@ void OrderedWalk::adjust_budget(const Strokes& entries, bool is_cut, std::size_t
     bytes += stroke_bytes(*entry);
   const Seq fitting = entries.size() * (limit_bytes / 4 * 3) / bytes;
   const Seq most = is_cut ? std::min<Seq>(entries.size(), budget_ - 1) : std::min(2 * budget_, kWindowNumbersMax);
-  budget_ = std::max<Seq>(1, std::min(fitting, most));
+  budget_ = share_max_ = std::max<Seq>(1, std::min(fitting, most));
 }
 
 void OrderedWalk::pass(const Stroke& entry) {

@@ -85,6 +85,7 @@ class OrderedWalk {
   std::vector<Log> logs_;
   std::set<Key> open_;  ///< the logs with entries left, by Log::next_ts
   Seq budget_;          ///< how many numbers a window may have
+  Seq share_max_;       ///< how many of them one origin may have
   std::size_t width_;   ///< how many origins
 };
 

@@ -209,7 +209,7 @@ TEST_F(PaintedSearchTest, FewerStrokesThanAskedForEndTheSearchAtTheRemovedOnes) 
   start_with({kOld});
   publish("", RangeSet({{kOld, {{1, kMillion - 2}}}}));
   EXPECT_EQ(painted(50), (Places{kOld + ":999999", kOld + ":1000000"}));
-  EXPECT_LE(records_, 110U);
+  EXPECT_LE(records_, 100U);
 }
 
 TEST_F(PaintedSearchTest, APermanentRemovalDoesNotMakeTheStoreReadTheWholeLog) {
