@@ -1,6 +1,7 @@
 #include "model/hidden_strokes.h"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,13 @@ namespace {
 void erase_removed(std::vector<PaintingPlace>& places, const RangeSet& removed) {
   const auto is_removed = [&removed](const PaintingPlace& place) { return removed.has(place.origin, place.seq); };
   places.erase(std::remove_if(places.begin(), places.end(), is_removed), places.end());
+}
+
+/// The op in `OP-HASH~replaced`, and the rest. The op is 0 in a name that does not begin with a number.
+std::pair<Op, std::string_view> op_and_client(std::string_view shape) {
+  Op op = 0;
+  const char* const end = std::from_chars(shape.data(), shape.data() + shape.size(), op).ptr;
+  return {op, shape.substr(static_cast<std::size_t>(end - shape.data()))};
 }
 
 }  // namespace
@@ -111,11 +119,45 @@ std::optional<PaintingPlace> RemovedSet::include_removals(Cursor& start, const C
 // ---- versions -------------------------------------------------------------------------------------------------------
 
 void ShapeVersions::add(const Stroke& entry, const RangeSet& removed) {
-  const std::string* const shape = replacement_mark_of(entry);
-  if (shape == nullptr || removed.has(entry.origin, entry.seq)) return;
-  std::vector<PaintingPlace>& places = versions_[*shape];
+  const bool is_later = replacement_mark_of(entry) != nullptr;
+  if (entry.data.empty() || !(is_later || has_had_any_) || removed.has(entry.origin, entry.seq)) return;
+  has_had_any_ = true;
+  const std::string shape = shape_of(entry);
+  if (!is_later) note_first(entry, shape);
+  if (!is_later && versions_.count(shape) == 0) return;
+  std::vector<PaintingPlace>& places = versions_[shape];
+  const auto is_same = [&entry](const PaintingPlace& place) {
+    return place.seq == entry.seq && place.origin == entry.origin;
+  };
+  if (std::any_of(places.begin(), places.end(), is_same)) return;
+  // From the time of a known version on, the first one is not missed.
+  const auto is_older = [&entry](const PaintingPlace& place) { return place.ts <= entry.ts; };
+  if (is_later && std::none_of(places.begin(), places.end(), is_older) && may_have_first(shape, entry.ts))
+    missed_ts_ = std::min(missed_ts_, entry.ts);
   erase_removed(places, removed);
   places.push_back(PaintingPlace::of(entry));
+}
+
+void ShapeVersions::note_first(const Stroke& entry, std::string_view shape) {
+  const std::string_view client = op_and_client(shape).second;
+  auto known = firsts_.find(client);
+  if (known == firsts_.end() && firsts_.size() < kClientsMax) known = firsts_.emplace(client, FirstVersions()).first;
+  FirstVersions& firsts = known == firsts_.end() ? further_firsts_ : known->second;
+  firsts = {std::min(firsts.lowest_op, entry.op), std::max(firsts.latest_ts, entry.ts)};
+}
+
+/// A client's ops usually rise, so its strokes after a later version have higher ops than that shape.
+bool ShapeVersions::may_have_first(std::string_view shape, TimeUs since) const {
+  const auto [op, client] = op_and_client(shape);
+  const auto known = firsts_.find(client);
+  const FirstVersions& firsts = known == firsts_.end() ? further_firsts_ : known->second;
+  return firsts.lowest_op <= op && firsts.latest_ts >= since;
+}
+
+void ShapeVersions::start_over() {
+  firsts_.clear();
+  further_firsts_ = {};
+  missed_ts_ = kNumberMax;
 }
 
 void ShapeVersions::forget(const RangeSet& removed) {

@@ -8,6 +8,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "inkmesh/cursor.h"
@@ -63,17 +65,49 @@ class RemovedSet {
       removals_;  ///< by the origin of the strokes, and then by their own
 };
 
-/// The later versions of a channel's shapes. It takes about 200 bytes for each that is not removed.
+/// The versions of those shapes that have a later one. It takes about 200 bytes for each that is not removed.
+///
+/// A first version can be the newest: its client has sent it again after the stroke that others replaced was lost. It looks like any other
+/// stroke, so it is kept only if its shape is known by then. Of the rest, a summary by client tells when one may have been missed.
 class ShapeVersions {
  public:
-  /// Any stroke or gap, in any order. It may come twice.
+  /// Further clients share one summary.
+  static constexpr std::size_t kClientsMax = 16'384;
+
+  /// Any stroke or gap, in any order. It may come twice. Until has_had_any(), it ignores first versions.
   void add(const Stroke& entry, const RangeSet& removed);
+  /// True since the first later version.
+  bool has_had_any() const {
+    return has_had_any_;
+  }
+  /// hide() is right only when the entries from this time on have been added again. kNumberMax: none need to be.
+  TimeUs missed_ts() const {
+    return missed_ts_;
+  }
+  /// The caller does that.
+  TimeUs take_missed_ts() {
+    return std::exchange(missed_ts_, kNumberMax);
+  }
+  /// The caller adds all entries again.
+  void start_over();
   void forget(const RangeSet& removed);
   /// True if a later version of the stroke's shape is painted. `heads`: only versions up to here count; null: all do.
   bool hide(const Stroke& stroke, const RangeSet& removed, const Duplicates& duplicates, const Cursor* heads) const;
 
  private:
+  struct FirstVersions {
+    Op lowest_op = kNumberMax;
+    TimeUs latest_ts = 0;
+  };
+
+  void note_first(const Stroke& entry, std::string_view shape);
+  bool may_have_first(std::string_view shape, TimeUs since) const;
+
   std::map<std::string, std::vector<PaintingPlace>> versions_;  ///< by their `NAME~replaced`
+  std::map<std::string, FirstVersions, std::less<>> firsts_;    ///< by the client's part of their `NAME~replaced`
+  FirstVersions further_firsts_;
+  bool has_had_any_ = false;
+  TimeUs missed_ts_ = kNumberMax;
 };
 
 }  // namespace inkmesh::core

@@ -90,9 +90,9 @@ void View::on_committed(ChannelLog& log, const Stroke& entry, bool is_own) {
     permanent.add(log, *entry.removes);
     permanent.add_finished(*entry.removes);
     removed_.add(entry);
-    if (versions != nullptr) versions->shapes.add(entry, removed_.strokes());
     if (has_unnamed(*entry.removes)) needs_whole_compaction = true;
   }
+  if (versions != nullptr) versions->shapes.add(entry, removed_.strokes());
   if (log.last_removal_ts() == 0 || is_own) return;
   // Stores of 1.0.0 lack the mark of settle(), and a mark without a removal is only in `permanent`.
   if (may_be_listed(entry, loaded_removal_ts_) || permanent.has(entry)) needs_whole_compaction = true;

@@ -52,6 +52,9 @@ struct ViewSnapshot {
 /// need them. Owner: VersionScans.
 struct KnownVersions {
   std::optional<OrderedWalk> unread;  ///< nothing: the walk has not begun
+  bool has_all_origins = false;       ///< in `unread`. Until a later version is known, those with removals are enough
+  std::optional<OrderedWalk> again;   ///< through entries that were passed, for ShapeVersions::missed_ts()
+  TimeUs again_ts = 0;                ///< where that walk ends
   ShapeVersions shapes;
   bool is_reading = false;  ///< or queued
 };

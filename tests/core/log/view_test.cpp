@@ -80,6 +80,15 @@ class RandomDrawing {
     } else if (!all_.empty() && chance(3)) {
       const Stroke& retried = recent();
       if (has_op(retried)) stroke = retried;
+    } else if (removals_percent_ != 0 && chance(4)) {
+      // The stroke that this one replaces is lost, and its client may send it again.
+      lost_.push_back(stroke);
+      stroke.op = ++last_op_;
+      stroke.removes = std::make_shared<const RangeSet>(
+          RangeSet({{"ws9~00000009", {{stroke.op, stroke.op}}}, {painting::shape(lost_.back()), {{1, 1}}}}));
+    } else if (!lost_.empty() && chance(10)) {
+      stroke = lost_.back();
+      lost_.pop_back();
     }
     add(std::move(stroke));
     remove_orphans();
@@ -142,6 +151,7 @@ class RandomDrawing {
   RangeSet removed_;
   std::map<Op, Strokes> copies_;
   std::vector<Op> retried_;
+  std::vector<Stroke> lost_;
 };
 
 /// A single node with a store in memory.
@@ -349,6 +359,40 @@ TEST_F(ViewTest, ARemovalFromASlowClockMovesTheStartBack) {
   EXPECT_EQ(with_data(subscribed(newest(1), true)), Places{fast + ":3"});
   EXPECT_EQ(with_data(painting::drawing(subscribed(newest(2), true))),
             (Places{kEarlier + ":3", fast + ":1", fast + ":3"}));
+}
+
+TEST_F(ViewTest, AFirstVersionThatIsStoredAfterItsSuccessorHidesIt) {
+  const Origin other = "ws2~00000002";
+  Strokes strokes;
+  for (Seq seq = 1; seq <= 200; ++seq)
+    strokes.push_back(entry_of(other, seq, 10 * seq, "1"));
+  const auto replacing = [](const Stroke& first) {
+    return RangeSet({{"ws9~00000009", {{first.op, first.op}}}, {painting::shape(first), {{1, 1}}}});
+  };
+  // One is hidden by the next stroke, and one by a stroke many pages later.
+  strokes.push_back(entry_of(kEarlier, 1, 15, "2", replacing(*strokes[189])));
+  strokes.push_back(entry_of(kEarlier, 2, 1505, "2", replacing(*strokes[150])));
+  preload(strokes);
+  start();
+  const auto scrolled_back = [this] {
+    Strokes all;
+    HistoryRequest request = page_of(newest(20), true, true);
+    do {
+      const Strokes page = history(request);
+      all.insert(all.begin(), page.begin(), page.end());
+      request.before = page_.value().before;
+    } while (!request.before.value().is_start());
+    return with_data(all);
+  };
+  EXPECT_EQ(scrolled_back(), with_data(painting::drawing(strokes)));
+
+  publish("2", RangeSet({{core::implicit_shape("cleo", 2), {{1, 1}}}}));
+  run(2000);
+  EXPECT_EQ(scrolled_back().back(), own_ + ":1");
+  publish("1");
+  const Places shown = scrolled_back();
+  EXPECT_EQ(shown.size(), 201U);
+  EXPECT_EQ(shown.back(), own_ + ":2");
 }
 
 // ---- readers that may not see removed strokes -----------------------------------------------------------------------
