@@ -236,7 +236,7 @@ void Core::Parts::on(NodeIx peer, const Fetch& fetch, ChannelLog& log) {
   const OriginLog* const origin_log = log.find(fetch.origin);
   if (fetch.first > (origin_log == nullptr ? 0 : origin_log->appended()))
     return links.send(peer, LacksStroke{fetch.channel, fetch.origin, fetch.first});
-  // This node's own record may be damaged too. If it said that it lacks the stroke, the peer could give it up as lost.
+  // This node's own record may be damaged too. After a LacksStroke, the peer could give the stroke up as lost.
   const StrokePtr recent = origin_log == nullptr ? nullptr : origin_log->recent(fetch.first);
   if (recent != nullptr && !core::is_lost(*recent) && !log.view.permanent.has(*recent))
     return links.send_strokes(peer, {recent}, kPullBytesMax, true);
