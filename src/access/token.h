@@ -69,9 +69,10 @@ LinkMaker maker_of(const Token& token, std::int64_t now_s);
 struct Access {
   TokenPtr token;                        ///< null: the client has none
   std::shared_ptr<const Rights> rights;  ///< null: all, because the cluster has no `auth`
+  bool is_unknown_page = false;  ///< it may be any site's page, so it gets no `admin` from a cluster without `auth`
 
   bool may(Right right, std::string_view channel) const {
-    return rights == nullptr || rights->on(channel) >= right;
+    return rights == nullptr ? right != Right::admin || !is_unknown_page : rights->on(channel) >= right;
   }
   /// For the log: "user ann".
   std::string caller() const;

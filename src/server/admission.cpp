@@ -223,6 +223,7 @@ std::optional<HttpResponse> Admission::check_token(const Route& route, HttpReque
   auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
+    asked.access.is_unknown_page = shard_.is_unknown_page(request_.get_header("Origin"));
   } else if (!needs_valid_one) {
     asked.access = {nullptr, tokens->anonymous()};
   } else {

@@ -128,7 +128,8 @@ std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::s
 
 std::variant<access::Access, std::string> ClientProtocol::access_with(const ClientState& client,
                                                                       const std::optional<std::string>& token) const {
-  if (token || client.bearer.empty() || tokens_ == nullptr) return access::access_with(tokens_.get(), token, wall_s());
+  if (tokens_ == nullptr) return access::Access{nullptr, nullptr, client.is_unknown_page};
+  if (token || client.bearer.empty()) return access::access_with(tokens_.get(), token, wall_s());
   // A proxy may add a token of its own to the handshakes of anonymous clients.
   const bool is_foreign = !tokens_->anonymous()->none() && !tokens_->has_signed(client.bearer);
   return access::access_with(tokens_.get(), is_foreign ? std::nullopt : std::optional(client.bearer), wall_s());

@@ -44,6 +44,9 @@ std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& reques
   const std::string& method = request.get_header("X-HTTP-Method-Override");
   if (!method.empty() && !has_same_effect(method, request.get_method()))
     return http_error(400, "X-HTTP-Method-Override is not supported: send the request with that method");
+  const std::string& key = request.get_header("Idempotency-Key");
+  if (key == R"("")" || (key.empty() && request.get_headers().count("Idempotency-Key") != 0))
+    return http_error(400, "Idempotency-Key is empty, so a retry would be stored again: give each message a key");
   const char* const name =
       is_get_or_head(request) || request.get_method() == "OPTIONS" ? nullptr : open_condition(request, route);
   if (name == nullptr) return std::nullopt;

@@ -161,6 +161,10 @@ class Shard {
   bool is_local_only() const {
     return is_local_only_;
   }
+  /// A local file sends the origin `null`, but so does a sandboxed frame of any site.
+  bool is_unknown_page(std::string_view origin) const {
+    return is_local_only_ && origin == "null";
+  }
   const std::optional<access::ProxySecret>& proxy_secret() const {
     return proxy_secret_;
   }

@@ -41,6 +41,7 @@ void WebSocketSession::begin(const HttpReader::Request& request) {
   const MonotonicMs now_ms = monotonic_ms();
   open(now_ms);
   client().bearer = bearer_token(request.get_header("Authorization")).value_or("");
+  client().is_unknown_page = shard().is_unknown_page(request.get_header("Origin"));
   const auto header = [&request](const char* name) { return std::string_view(request.get_header(name)); };
   const IpAddress& address = connection().address();
   AddressCounts& back_ends = shard().shared().back_ends;

@@ -167,6 +167,7 @@ describe('without tokens', () => {
     }
     const reused = await post(ws2, { data: 'other' }, key);
     assert.deepEqual([reused.status, reused.json.code], [422, 'op_reused']);
+    for (const empty of [' ', '""']) assert.equal((await post(ws2, { data: 'no key' }, empty)).status, 400);
     assert.equal((await post(ws2, { data: 'other' }, key, 'elsewhere')).status, 201);
     for (const op of [1, 2]) assert.equal((await post(ws1, { client: 'ann', op, data: op }, key)).status, 201);
     for (const body of [{}, { client: 'ann', data: 1 }, { op: 3, data: 1 }]) assert.equal((await post(ws1, body)).status, 400, JSON.stringify(body));

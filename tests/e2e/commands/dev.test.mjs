@@ -9,6 +9,7 @@ import { Wire } from '../support/wire.mjs';
 import { httpGet, inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
 import { alive, Child, freePort, run, until } from '../support/process.mjs';
+import { removesOf } from '../support/removes.mjs';
 
 const STROKES = 5;
 let folder;
@@ -62,6 +63,23 @@ describe('inkmesh dev', () => {
       const host = address.includes(':') ? `[${address}]` : address;
       assert.equal((await httpGet(`http://${host}:${port}/healthz`)).status, 200, address);
     }
+  });
+
+  it('lets a page without an origin draw, but destroy nothing, because any site can frame one', async () => {
+    const headers = { Origin: 'null' };
+    const drawing = `${cluster.urls[0]}/channels/from_a_file`;
+    const drawn = await fetch(`${drawing}/strokes`, { method: 'POST', headers, body: '{"data":1}' });
+    assert.equal(drawn.status, 201);
+    const removes = removesOf(await drawn.json(), { permanently: true });
+    for (const [url, method, body] of [[drawing, 'DELETE'], [`${drawing}/strokes`, 'POST', JSON.stringify({ removes })]]) {
+      const answer = await fetch(url, { method, headers, body });
+      assert.equal(answer.status, 403, method);
+      assert.match(await answer.text(), /serve the page from localhost/);
+    }
+    const page = await Wire.open(`${cluster.urls[0].replace('http', 'ws')}/ws`, { headers, hello: 'page' });
+    assert.equal((await page.ask({ type: 'publish', id: 1, channel: 'from_a_file', op: 1, removes })).code, 'forbidden');
+    await page.close();
+    assert.equal((await fetch(drawing, { method: 'DELETE' })).status, 200);
   });
 
   it('writes DIR/cluster.yaml, which check accepts', async () => {
