@@ -41,6 +41,15 @@ TEST(ClientEncode, Welcome) {
   EXPECT_EQ(encode_renewed(7, 3600), R"({"type":"token","id":7,"token_expires_in_s":3600})");
 }
 
+TEST(ClientEncode, RemovedHasNoHashOfTheVersion) {
+  Stroke version = *stroke(2);
+  version.removes = std::make_shared<const RangeSet>(
+      RangeSet({{"1234~original", {{1, 1}}}, {"16-99~replaced", {{1, 1}}}, {"ws1~5k2m9x1q", {{1, 1}}}}));
+  std::string out;
+  append_removed(out, version);
+  EXPECT_EQ(out, R"({"type":"removed","removes":{"16-99~replaced":[[1,1]],"ws1~5k2m9x1q":[[1,1]]}})");
+}
+
 TEST(ClientEncode, PongAndGoaway) {
   EXPECT_EQ(encode_pong(), R"({"type":"pong"})");
   EXPECT_EQ(encode_goaway(500), R"({"type":"goaway","retry_ms":500})");
