@@ -113,6 +113,7 @@ const REFUSED = [
 
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
   [/^store/, 'mesh.follow(store(later))', 'mesh.follow({ transaction: true })'],
+  [/^retry needs the op/, "mesh.publish('a', 1, retry=True)", "mesh.publish('a', 1, { retry: true })"],
   [/^(stop|signal) must/, 'mesh.follow(store(), stop=60)', 'mesh.follow(store, { signal: 60 })'],
   [/^changes must/, "add_changes(store(), {'changes': []})", 'addChanges(store, { changes: [] })'],
   [/^changes must/, "add_changes(store(), [{'id': 'a', 'deleted': '0'}])", "addChanges(store, [{ id: 'a', deleted: '0' }])"],

@@ -90,6 +90,20 @@ for (const language of LANGUAGES) {
       assert.deepEqual(visible.map(({ data }) => data), [{ text: '墨 \ufffd' }]);
     });
 
+    it('refuses the op of a compacted stroke, but not a late version of its shape', async (test) => {
+      const single = await Cluster.start({ nodes: 1, timerScale: 10, settings: { storage: { compact_after_minutes: 0 } } });
+      const script = new Library(language, { nodes: [single.nodes[0].http], store: path.join(single.folder, 'store') });
+      test.after(() => script.kill().then(() => single.stop()));
+      const publish = (data, options) => script.call('publish', ['a', data], options);
+      const { origin, seq } = await publish(1, { op: 1 });
+      const removes = { [origin]: [[seq, seq]] };
+      const body = JSON.stringify({ removes: { ...removes, [`${origin.split('~')[1]}~expunged`]: [[seq, seq]] } });
+      assert.equal((await fetch(`${single.nodes[0].http}/channels/a/strokes`, { method: 'POST', body })).status, 201);
+      await until('it is compacted', async () => (await publish(1, { op: 1, retry: true })).removed);
+      for (const options of [{}, { removes }]) await assert.rejects(publish(2, { op: 1, ...options }), { code: 'op_reused', message: /was removed.*retry/ });
+      assert.deepEqual(await publish(2, { op: 2, removes }), { channel: 'a', removed: true });
+    });
+
     it('reads a history of several pages, and knows which strokes are visible', async () => {
       const channel = `${language}_long`;
       const acks = [];

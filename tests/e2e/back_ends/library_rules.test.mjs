@@ -4,7 +4,7 @@ import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../support/cluster.mjs';
-import { until } from '../support/process.mjs';
+import { freePort, until } from '../support/process.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
 import { LANGUAGES, Library, mockServer } from './libraries.mjs';
 
@@ -56,6 +56,16 @@ for (const language of LANGUAGES) {
       await library.call('publish', ['a', null]);
       assert.notEqual(JSON.parse(nodes[3].requests[1].body).op, op);
       assert.equal(nodes[0].requests.length, 1);
+    });
+
+    it('takes `removed` for a reused op, unless an earlier attempt may have arrived', async (test) => {
+      const removed = { channel: 'a', removed: true };
+      const [node, lossy] = await Promise.all([[200, removed], undefined].map((answer) => mockServer(test, () => answer)));
+      const dead = `http://127.0.0.1:${await freePort()}`;
+      const publish = async (first, options) => (await open(test, [first, node.url])).call('publish', ['a', 1], { op: 1, ...options });
+      for (const first of [node.url, dead]) await assert.rejects(publish(first), { code: 'op_reused', status: 409, message: /pass retry/ });
+      assert.deepEqual([await publish(lossy.url), await publish(node.url, { retry: true })], [removed, removed]);
+      assert.deepEqual(node.requests.map(({ body }) => JSON.parse(body).retry), [true, true, true, true]);
     });
 
     it('leaves a node that hangs, and one whose certificate it does not trust', async (test) => {

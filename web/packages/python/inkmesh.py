@@ -356,13 +356,14 @@ class _Nodes:
         """Asks each node once, and goes on for `retry_s`. `body` is told whether an earlier attempt may have arrived."""
         deadline = time.monotonic() + retry_s
         pause_s, is_repeat = 0.1, False
+        reached: set[int] = set()  # the nodes at which an attempt may have arrived
         while True:
             first = self._current
             nodes = [(first + step) % len(self._urls) for step in range(len(self._urls))]
             responsive = [node for node in nodes if self._avoid_until[node] <= time.monotonic()]
             for node in nodes if is_repeat or not responsive else responsive:
                 try:
-                    answer = read(*self._send(node, method, target, body, is_repeat, headers or {}))
+                    answer = read(*self._send(node, method, target, body, reached, headers or {}))
                     self._current = node
                     return answer
                 except Error as error:
@@ -374,7 +375,7 @@ class _Nodes:
             time.sleep(pause_s * random.uniform(0.5, 1))
             pause_s = min(pause_s * 2, 2)
 
-    def _send(self, node: int, method: str, target: str, body: Callable[[bool], Any] | None, is_repeat: bool,
+    def _send(self, node: int, method: str, target: str, body: Callable[[bool], Any] | None, reached: set[int],
               headers: dict[str, str]) -> tuple[http.client.HTTPResponse, bytes]:
         url = self._urls[node]
         owner = (os.getpid(), node)  # a forked process must not share its parent's connection
@@ -384,7 +385,7 @@ class _Nodes:
             self._kept.connection = self.connect(url, self.timeout_s)
         sent = {**headers, **self.authorization()}
         # Half of a surrogate pair has no UTF-8, so it becomes an escape of JSON.
-        content = _json(body(is_repeat)).encode(errors="backslashreplace") if body else None
+        content = _json(body(bool(reached))).encode(errors="backslashreplace") if body else None
         if content:
             sent["Content-Type"] = "application/json"
         self._kept.owner = None
@@ -394,11 +395,14 @@ class _Nodes:
             answer = response.read()
         except (OSError, http.client.HTTPException) as error:
             self._kept.connection.close()
+            if not isinstance(error, (ConnectionRefusedError, socket.gaierror)):
+                reached.add(node)
             if was_open and isinstance(error, (ConnectionError, ssl.SSLError)):  # nodes close idle connections
-                return self._send(node, method, target, body, True, headers)
+                return self._send(node, method, target, body, reached, headers)
             if isinstance(error, (socket.timeout, TimeoutError)):
                 self._avoid_until[node] = time.monotonic() + _AVOID_S
             raise Error("unreachable", f"{url.netloc}: {error!r}") from error
+        reached.add(node)
         self._kept.owner = owner
         return response, answer
 
@@ -470,10 +474,13 @@ class Client:
 
     @_names_nearest_option
     def publish(self, channel: str, data: Any = _NOTHING, *, removes: dict[str, list[list[int]]] | None = None,
-                replace: bool = True, client: str = "backend", op: int | None = None) -> dict[str, Any]:
+                replace: bool = True, client: str = "backend", op: int | None = None, retry: bool = False) -> dict[str, Any]:
         """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
-        Without `op` it is random. Pass your own to repeat a publish safely after an Error or a crash.
+        Without `op` it is random. To repeat a publish safely after an Error or a crash, pass your own, and `retry=True` with the repetition.
         With `data` and `removes` it is a new version of the removed shape, unless `replace` is False."""
+        is_retry = _flag("retry", retry)
+        if is_retry and op is None:
+            raise ValueError("retry needs the op of the first attempt")
         stroke: dict[str, Any] = {"client": client, "op": secrets.randbelow(2**53 - 1) + 1 if op is None else op}
         if data is not _NOTHING:
             stroke["data"] = data
@@ -481,8 +488,22 @@ class Client:
             stroke["removes"] = removes
             if data is not _NOTHING and _flag("replace", replace):
                 stroke["replace"] = True
-        return self._nodes.call("POST", f"/channels/{_part(channel)}/strokes", self._retry_s,
-                                body=lambda is_repeat: {**stroke, "retry": is_repeat or op is not None})
+
+        def body(is_repeat: bool) -> dict[str, Any]:
+            nonlocal is_retry
+            is_retry = is_retry or is_repeat
+            # With `retry` the node asks its peers for the op, so even an undeclared repetition is drawn once.
+            return {**stroke, "retry": is_retry or op is not None}
+
+        target = f"/channels/{_part(channel)}/strokes"
+        ack = self._nodes.call("POST", target, self._retry_s, body=body)
+        if not ack.get("removed") or is_retry or op is None:
+            return ack
+        # A version of a permanently removed shape is `removed` too. Without `retry`, the node tells the two apart.
+        if data is not _NOTHING and removes:
+            return self._nodes.call("POST", target, self._retry_s, body=lambda _: stroke)
+        raise Error("op_reused", f"op {op} of this client was used for a stroke that was removed. "
+                                 "Use a new op or client, or pass retry=True with a repetition", 409)
 
     @_names_nearest_option
     def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, before: str | None = None,
@@ -637,6 +658,7 @@ class Client:
         """Freezes a drawing or a document: until unfreeze(), only callers with `admin` on it change it."""
         self._post("freeze", channel, room)
 
+    @_names_nearest_option
     def unfreeze(self, channel: str | None = None, *, room: str | None = None) -> None:
         """Ends freeze(). The changes that have waited in clients are stored then."""
         self._post("unfreeze", channel, room)
@@ -646,6 +668,7 @@ class Client:
             raise ValueError(f"{action}() needs either a channel or a room")
         self._nodes.call("POST", f"/channels/{_part(channel or channel_of_room(room or ''))}/{action}", self._retry_s)
 
+    @_names_nearest_option
     def follow(self, store: Store, *, prefix: str = "", feed: bool = True, from_now: bool = False, until_idle: bool = False,
                every_s: float = 1, stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
                on_error: Callable[[Exception, Row | None], None] | None = None) -> None:

@@ -33,7 +33,7 @@ export const CLIENT = {
   retryMs: DURATION,
   ca: CERTIFICATES,
 };
-export const PUBLISH = { removes: TABLE, replace: FLAG, client: ANY, op: ANY };
+export const PUBLISH = { removes: TABLE, replace: FLAG, client: ANY, op: ANY, retry: FLAG };
 /** A received stroke may be passed to publish() as its options. These fields of it have no effect. */
 export const RECEIVED = ['type', 'channel', 'origin', 'first', 'seq', 'ts', 'user', 'duplicate', 'data'];
 export const HISTORY = { cursor: TABLE, last: COUNT, before: POSITION, partial: FLAG };

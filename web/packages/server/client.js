@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { jsonOf, optionsOf, refuseSurplus } from './arguments.js';
 import * as calls from './calls.js';
 import { channelOfRoom, channelPath, documentPath, withQuery } from './names.js';
-import { Nodes } from './nodes.js';
+import { CallError, Nodes } from './nodes.js';
 import { Reader } from './reader.js';
 import { readDocument, readHistory, readList } from './reads.js';
 import { bearerOf, keyOfSecret, signToken } from './tokens.js';
@@ -68,23 +68,39 @@ export class Client {
    *
    * @param {string} channel
    * @param {unknown} data Any JSON value. Undefined for a stroke that only removes others.
-   * @param {{removes?: Record<string, number[][]>, replace?: boolean, client?: string, op?: number}} [options] Without `op` it is
-   *   random. Pass your own to repeat a publish safely after an error or a crash. With `data` and `removes`, the stroke is a new
-   *   version of the removed shape, unless `replace` is false.
+   * @param {{removes?: Record<string, number[][]>, replace?: boolean, client?: string, op?: number, retry?: boolean}} [options] Without
+   *   `op` it is random. To repeat a publish safely after an error or a crash, pass your own, and `retry: true` with the repetition.
+   *   With `data` and `removes`, the stroke is a new version of the removed shape, unless `replace` is false.
    * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
   async publish(channel, data, options) {
-    const { removes, replace = true, client = 'backend', op } = optionsOf(calls.PUBLISH, options, calls.RECEIVED);
+    const {
+      removes,
+      replace = true,
+      client = 'backend',
+      op,
+      retry,
+    } = optionsOf(calls.PUBLISH, options, calls.RECEIVED);
+    if (retry && op === undefined) throw new TypeError('retry needs the op of the first attempt');
     const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     const isVersion = replace && data !== undefined && removes !== undefined;
     // The caller may change `data` between two attempts.
     const members = jsonOf({ client, op: drawn, data, removes, replace: isVersion || undefined }).slice(1);
-    return this.#nodes.call(`${channelPath(channel)}/strokes`, {
-      method: 'POST',
-      retryMs: this.#retryMs,
-      body: (isRepeat) => `{"retry":${isRepeat || op !== undefined},${members}`,
-    });
+    const post = (/** @type {(isRepeat: boolean) => boolean} */ retryOf) =>
+      this.#nodes.call(`${channelPath(channel)}/strokes`, {
+        method: 'POST',
+        retryMs: this.#retryMs,
+        body: (isRepeat) => `{"retry":${retryOf(isRepeat)},${members}`,
+      });
+    let isRetry = retry;
+    // With `retry` the node asks its peers for the op, so even an undeclared repetition is drawn once.
+    const ack = await post((isRepeat) => (isRetry ||= isRepeat) || op !== undefined);
+    if (!ack.removed || isRetry || op === undefined) return ack;
+    // A version of a permanently removed shape is `removed` too. Without `retry`, the node tells the two apart.
+    if (data !== undefined && removes !== undefined) return post(() => false);
+    const remedy = 'Use a new op or client, or pass retry: true with a repetition';
+    throw new CallError('op_reused', `op ${op} of this client was used for a stroke that was removed. ${remedy}`, 409);
   }
 
   /**

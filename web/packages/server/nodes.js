@@ -7,6 +7,8 @@ import { backOff, failOver } from '../client/failover.js';
 /** For a node that let a request time out, while others are left. */
 const AVOID_MS = 60_000;
 const PAUSE_MS_MAX = 2_000;
+/** After these errors, no request has left. */
+const UNCONNECTED = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'];
 
 /** A call failed. */
 export class CallError extends Error {
@@ -125,8 +127,9 @@ export class Nodes {
       const responsive = nodes.filter((node) => this.#nodes[node].avoidUntil <= performance.now());
       return isRepeat || responsive.length === 0 ? nodes : responsive;
     };
-    const attempt = async (/** @type {number} */ node, /** @type {boolean} */ isRepeat) => {
-      const result = read(await this.#send(node, target, call, isRepeat));
+    const reached = new Set();
+    const attempt = async (/** @type {number} */ node) => {
+      const result = read(await this.#send(node, target, call, reached));
       this.#current = node;
       return result;
     };
@@ -138,13 +141,13 @@ export class Nodes {
    * @param {number} index
    * @param {string} target
    * @param {Call} call
-   * @param {boolean} isRepeat
+   * @param {Set<number>} reached The nodes at which an attempt of this call may have arrived.
    * @returns {Promise<Answer>}
    */
-  async #send(index, target, call, isRepeat) {
+  async #send(index, target, call, reached) {
     const node = this.#nodes[index];
     const token = await this.#token();
-    const body = call.body?.(isRepeat);
+    const body = call.body?.(reached.size > 0);
     const request = (node.url.protocol === 'https:' ? https : http).request(node.url, {
       agent: node.agent,
       method: call.method,
@@ -165,13 +168,15 @@ export class Nodes {
       const response = await new Promise((resolve, reject) => {
         request.on('response', resolve).on('error', reject).end(body);
       });
+      reached.add(index);
       const chunks = [];
       for await (const chunk of response) chunks.push(chunk);
       return { status: response.statusCode, headers: response.headers, body: Buffer.concat(chunks) };
     } catch (error) {
+      if (!UNCONNECTED.includes(error.code)) reached.add(index);
       // Nodes close idle connections.
       if (request.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(error.code))
-        return this.#send(index, target, call, true);
+        return this.#send(index, target, call, reached);
       throw new CallError('unreachable', `${node.url.host}: ${error.message || error.code}`);
     }
   }
