@@ -122,7 +122,7 @@ paths:
           schema: {type: integer, enum: [0, 1], default: 0}
         - name: removed
           in: query
-          description: With 1, removed strokes are included while the nodes keep them (`history_days`).
+          description: Needs `write`. With 1, removed strokes are included while the nodes keep them (`history_days`).
           schema: {type: integer, enum: [0, 1], default: 0}
       responses:
         "200":

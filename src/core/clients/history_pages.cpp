@@ -120,6 +120,8 @@ void HistoryPages::find_painted(PendingPage page) {
     const ChannelLog& log = logs_.at(asked.channel);
     if (found.is_unreadable) return turn_.emit(damage_error(asked.conn));
     if (refuses_viewer(log, asked)) return;
+    const auto is_withheld = [&asked](const StrokePtr& one) { return !asked.may_see_removed && is_text_version(*one); };
+    found.strokes.erase(std::remove_if(found.strokes.begin(), found.strokes.end(), is_withheld), found.strokes.end());
     answer({asked.conn, asked.channel, std::move(found.strokes), std::move(found.count.at.heads), false, complete,
             std::move(found.before), !asked.before});
   };

@@ -23,7 +23,8 @@ void PlainEvents::pass(const ChannelLog& log, const StrokePtr& entry, Cursor& cu
   id_.advance(log, *entry, cursor.at(entry->origin));
   move_past(cursor, {entry});
   if (is_repeated) return;
-  const bool is_painted = log.view.shows(*entry);
+  // Viewers and writers share these events.
+  const bool is_painted = log.view.shows(*entry) && !is_text_version(*entry);
   const bool tells_removal = removes_others(*entry) && entry->seq > quiet_.at(entry->origin);
   if (!is_painted && !tells_removal) return;
   out.events.push_back({entry, is_painted, tells_removal, id_.id()});

@@ -31,12 +31,6 @@ bool may_be_listed(const Stroke& entry, TimeUs removal_ts) {
   return removal_ts != 0 && entry.gap == nullptr && entry.ts < removal_ts + kClockErrorUs;
 }
 
-/// The text page keeps a text's history as strokes that are not removed yet, but have deleted text (web/pages/text/versions/text_versions.js).
-bool is_text_version(const Stroke& entry) {
-  return has_room_prefix(entry.channel) &&
-         (starts_with(entry.data, R"({"version":{"delta":)") || starts_with(entry.data, R"({"versionPart":)"));
-}
-
 /// `HASH~original` would let a reader test guesses of the stroke's data.
 std::shared_ptr<const RangeSet> without_hash(const std::shared_ptr<const RangeSet>& removes) {
   if (removes == nullptr || !original_hash(*removes)) return removes;
@@ -48,6 +42,11 @@ std::shared_ptr<const RangeSet> without_hash(const std::shared_ptr<const RangeSe
 }  // namespace
 
 // ---- readers --------------------------------------------------------------------------------------------------------
+
+bool is_text_version(const Stroke& entry) {
+  return has_room_prefix(entry.channel) &&
+         (starts_with(entry.data, R"({"version":{"delta":)") || starts_with(entry.data, R"({"versionPart":)"));
+}
 
 StrokePtr View::for_reader(const StrokePtr& entry, bool may_see_removed, const ViewSnapshot* at) const {
   const Stroke& stroke = *entry;
@@ -62,7 +61,7 @@ StrokePtr View::for_reader(const StrokePtr& entry, bool may_see_removed, const V
 
 bool View::shows(const Stroke& entry, const ViewSnapshot* at) const {
   const RangeSet& removed = at != nullptr ? *at->removed : removed_.strokes();
-  if (entry.data.empty() || removed.has(entry.origin, entry.seq) || is_text_version(entry)) return false;
+  if (entry.data.empty() || removed.has(entry.origin, entry.seq)) return false;
   return versions == nullptr ||
          !versions->shapes.hide(entry, removed, duplicates, at != nullptr ? &at->heads : nullptr);
 }

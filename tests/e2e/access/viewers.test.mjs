@@ -112,7 +112,7 @@ async function tryEveryRoute() {
     const exported = await run(inkmesh, ['export', node.http, CHANNEL, '--token', viewer]);
     check(exported.stdout, `export at ${node.id}: ${exported.stderr}`);
 
-    for (const route of [`/channels/${CHANNEL}/strokes?removed=1`, `/channels/${OF_TEXT}/strokes`, `/documents/${ROOM}`])
+    for (const route of [`/channels/${CHANNEL}/strokes?removed=1`, `/channels/${OF_TEXT}/strokes?last=50&plain=1`, `/documents/${ROOM}`])
       assert.match((await call(node, writer, route)).text, /SECRET/, `a writer gets ${route}`);
   }
 }
