@@ -8,6 +8,7 @@
 #include "access/encoding.h"
 #include "access/jws.h"
 #include "access/openssl.h"
+#include "base/unicode_text.h"
 
 namespace inkmesh::access {
 
@@ -21,7 +22,7 @@ std::string proxy_secret_file(const ClusterConfig& config) {
 
 ProxySecret::ProxySecret(const std::string& file_contents) {
   constexpr std::size_t bytes_min = 32;
-  const std::string secret = secret_in(file_contents);
+  const std::string secret = secret_in(as_utf8(file_contents));
   if (secret.size() < bytes_min ||
       !std::all_of(secret.begin(), secret.end(), [](char c) { return c > ' ' && c <= '~'; }))
     throw std::runtime_error("expected one word of at least 32 ASCII characters, as from: openssl rand -hex 32");

@@ -37,6 +37,15 @@ TEST(SignInGate, OnlyAProxyWithTheSecretVouches) {
     EXPECT_THROW(access::ProxySecret{weak}, std::runtime_error) << weak;
 }
 
+TEST(SignInGate, TheSecretMayBeSavedAsEditorsAndShellsDo) {
+  std::string utf16 = "\xFF\xFE";
+  for (const char c : kSecret + "\r\n")
+    utf16.append({c, '\0'});
+  for (const std::string& file : {kSecret, "\xEF\xBB\xBF" + kSecret + "\r\n", utf16, utf16.substr(2)})
+    EXPECT_TRUE(access::ProxySecret(file).matches(kSecret)) << file;
+  EXPECT_THROW(access::ProxySecret{utf16.substr(0, 2 * kSecret.size())}, std::runtime_error) << "31 characters";
+}
+
 TEST(SignInGate, TheHeaderNamesExactlyOneValidUser) {
   for (const auto& [headers, error] : std::vector<std::pair<std::string, std::string>>{
            {"", "no user"},

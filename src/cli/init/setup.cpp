@@ -8,11 +8,13 @@
 #include <stdexcept>
 #include <utility>
 
+#include "access/jws.h"
 #include "access/proxy_secret.h"
 #include "access/token_keys.h"
 #include "base/cluster_config.h"
 #include "base/ip_network.h"
 #include "base/text.h"
+#include "base/unicode_text.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/private_file.h"
 #include "cli/common/text_input.h"
@@ -271,7 +273,9 @@ void Setup::write_balancer(const std::string& text) const {
   const std::string subfolder = std::string(kBalancerFolder) + "/";
   folder_.write(subfolder + kBalancerFile, text);
   if (has_sign_on_proxy(cluster_)) {
-    folder_.write(subfolder + access::kProxySecretName, folder_.read(access::kProxySecretName));
+    // The balancer knows no byte order mark, UTF-16 or CRLF.
+    const std::string secret = access::secret_in(as_utf8(folder_.read(access::kProxySecretName)));
+    folder_.write(subfolder + access::kProxySecretName, secret + "\n");
     folder_.write_list(subfolder + kSecretsFile, {access::kProxySecretName});
   } else {
     folder_.remove(subfolder + access::kProxySecretName);

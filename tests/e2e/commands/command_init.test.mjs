@@ -121,6 +121,10 @@ it('single sign-on brings the secret of its proxy to the servers and the balance
   await init();
   assert.deepEqual(await files(), first);
 
+  await writeFile(file('proxy.secret'), `\uFEFF${first['proxy.secret'].trim()}\r\n`, 'utf16le');
+  await init();
+  assert.equal((await files())['balancer/proxy.secret'], first['balancer/proxy.secret']);
+
   await writeFile(file('proxy.secret'), 'short\n');
   await refused(['init', NAME], /proxy\.secret: expected one word of at least 32/);
 });
