@@ -269,7 +269,10 @@ void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
   command.add_flag("--all", arguments.all, "With --jti: also tokens that are issued later")
       ->needs(id)
       ->excludes(before);
-  command.add_option("--until")->group("");  // without effect, for scripts that were written for 1.0.0
+  // For scripts that were written for 1.0.0.
+  command.add_option("--until")->group("")->each([](const std::string&) {
+    std::cerr << "Warning: --until has no effect, because revocations never end. Leave it out.\n";
+  });
   command.add_flag("--json", arguments.json, "Print the node's answer as JSON");
 }
 

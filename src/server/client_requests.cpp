@@ -44,7 +44,8 @@ bool apply_access(HistoryRequest& request, const access::Access& access) {
 }
 
 std::string denial(const access::Access& access, std::string_view what, std::string_view on) {
-  const char* with = access.token == nullptr ? " without a token" : " with this token";
+  std::string with = access.token == nullptr ? " without a token" : " with this token";
+  if (what == verb_of(Right::admin) || what == "freeze" || what == "unfreeze") with += ": that needs the right admin";
   if (access.is_unknown_page) with = " from a local file: serve the page from localhost";
   return std::string("the client may not ").append(what).append(" ").append(on).append(with);
 }

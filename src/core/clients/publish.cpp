@@ -58,7 +58,7 @@ Refusal reused_op(const Publish& publish, const KnownOp& known) {
   }
   const char* const use = known.removed
                               ? "a stroke that was removed. Use a new op, or add \"retry\":true to a repetition"
-                              : "other data. A repetition must be the same, byte for byte";
+                              : "other data. Use a new op, or repeat the same data, byte for byte";
   return {ErrorCode::op_reused, "op " + std::to_string(publish.op) + " of this client was used for " + use};
 }
 
@@ -177,7 +177,9 @@ Publisher::Decision Publisher::within_limit(const ChannelLog& log, Stroke&& stro
   if (limit == 0) {
     if (allowance != Allowance::limit || size_limits_.has_room(log, more_bytes)) return std::move(stroke);
     // Without a `limit`, so that the client tries another node.
-    return Refusal{ErrorCode::storage_full, "the store is too full for large drawings", kFullRetryMs};
+    return Refusal{ErrorCode::storage_full,
+                   "the store is too full for large drawings. Delete some, or check storage.map_size and the disk",
+                   kFullRetryMs};
   }
   // The close frame of a Yjs client has room for 123 bytes.
   const char* const remedy = stroke.data.empty() ? "At twice that size, only its owner can remove anything"

@@ -98,6 +98,7 @@ it('the command ends all links of a drawing, and a link that is made afterwards 
   const done = await command('--jti', 'links:7', '--until', '1h', '--json');
   const fresh = tokenOf('guest', { jti: 'links:7' });
   assert.equal(done.code, 0, done.stderr);
+  assert.match(done.stderr, /^Warning: --until has no effect.*\n$/);
   assert.equal(JSON.parse(done.stdout).jti, 'links:7');
   for (const old of links) assert.equal(await takes(ws2, old), false);
   assert.equal(await takes(ws2, fresh), true);

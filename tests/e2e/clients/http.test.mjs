@@ -157,6 +157,7 @@ describe('POST /channels/{channel}/strokes', () => {
     const reused = await post(0, channel, { client: 'backend', op: 5, data: 2 });
     assert.equal(reused.status, 409);
     assert.equal(reused.json.code, 'op_reused');
+    assert.match(reused.json.message, /Use a new op/);
   });
 
   it('returns 4xx and the protocol\'s error code for an invalid body', async () => {

@@ -95,7 +95,7 @@ describe('a flood', () => {
   it('of strokes that he erases stops before her drawing', async () => {
     let answer;
     while ((answer = await publish('his', { data: textOfStoredSize(30_000) })).status === 201) await erase('his', answer);
-    assert.deepEqual([answer.status, answer.message], [507, 'the store is too full for large drawings']);
+    assert.deepEqual([answer.status, answer.message], [507, 'the store is too full for large drawings. Delete some, or check storage.map_size and the disk']);
     assert.equal((await publish('hers', { data: 1 })).status, 201);
     assert.match(await erased(), /her erased stroke/);
   });
