@@ -464,7 +464,6 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   if (const Entry* entry = file.find("limits")) {
     Section limits(*entry, mistakes);
     read_numbers(limits, "limits");
-    // In files written for 0.2.0, channels_per_connection also limits documents.
     if (limits.has("channels_per_connection") && !limits.has("documents_per_connection")) {
       config.limits.documents_per_connection = config.limits.channels_per_connection;
     }

@@ -128,7 +128,7 @@ class SimNode {
   void set_copies(unsigned replicas, unsigned ack) {
     copies_ = {replicas, ack};
   }
-  /// False: the node ignores the machines and zones of the options, as an earlier release would.
+  /// False: the node's cluster file lacks the machines and zones of the options.
   void set_has_places(bool has_places) {
     has_places_ = has_places;
   }

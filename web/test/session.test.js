@@ -166,13 +166,3 @@ test("an editor uses her token only for her own drawings, and never the next per
   page.store({ token: personalTokenOf('bob'), renewedAt: Date.now() });
   assert.equal(await own.token(), undefined);
 });
-
-test('a token without the right to the history of texts is renewed at once, but only once', async () => {
-  const old = (iat) =>
-    tokenWith({ sub: 'ann', inkmesh_sign_in: 'invitation', iat, rooms: { [`${prefixOf('ann')}*`]: 'admin' } });
-  const page = openPage('boards?stay=1');
-  page.store({ token: old(1), renewedAt: Date.now() });
-  page.answer = () => json(200, { token: old(2) });
-  const { personalToken } = await page.load('session.js');
-  assert.deepEqual([await personalToken(), await personalToken(), page.requests.length], [old(2), old(2), 1]);
-});

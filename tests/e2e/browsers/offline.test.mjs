@@ -102,7 +102,7 @@ it('a login page or a redirect replaces no page and is not kept as a file', asyn
 const UPGRADED = ['/ 2', '/assets/board 2', '/boards 2', '/assets/boards 2', '/pad 2', '/assets/pad 2'];
 
 it('after an upgrade that turns sign-in on, the start page replaces all kept pages, and adds the pad that had failed', async () => {
-  await page.evaluate(async () => (await caches.open(`inkmesh ${location.origin}/`)).put('boards?door=1', new Response('kept by release 0.4.0')));
+  await page.evaluate(async () => (await caches.open(`inkmesh ${location.origin}/`)).put('boards?door=1', new Response('neither a page nor one of its files')));
   const intercept = ({ pathname, searchParams }, response) => pathname === '/' && !searchParams.has('board') && redirect(response, 'boards?door=1');
   await open('', { intercept });
   await keeps(...UPGRADED, '/door');

@@ -31,8 +31,6 @@ const RENEW_WAIT_MS = 2_000; // while the old token is valid
 let unkept;
 /** @type {Promise<void> | undefined} */
 let renewing;
-/** Each page asks only once for the rights that a stored token lacks, because calls wait for the renewal. */
-let hasAskedForRights = false;
 /** Each with the person that it knows of. @type {{id: string | undefined, listener: () => void}[]} */
 const watchers = [];
 
@@ -185,10 +183,8 @@ export async function personalToken(wasRefused = false) {
   if (!person) return undefined;
   const age = Math.abs(Date.now() - (readSession().renewedAt ?? 0));
   const isUsable = !wasRefused && !hasExpired(person.token);
-  // A token that release 0.5.0 has issued lacks the right to the history of her texts.
-  const lacksRights = !hasAskedForRights && !readClaims(person.token).channels?.[`yjs:${person.prefix}*`];
-  if (isUsable && !lacksRights && age < RENEW_MS[person.via]) return person.token;
-  renewing ??= renew(person).finally(() => ([renewing, hasAskedForRights] = [undefined, true]));
+  if (isUsable && age < RENEW_MS[person.via]) return person.token;
+  renewing ??= renew(person).finally(() => (renewing = undefined));
   await (isUsable ? atMost(RENEW_WAIT_MS, renewing) : renewing);
   return currentPerson()?.token;
 }

@@ -90,7 +90,8 @@ export async function removeCopies(entries, owner) {
   const isWanted = (/** @type {string} */ channel) =>
     channels.has(channel) || (owner && boardOf(channel)?.name.startsWith(owner));
   await forRecords(STORES, (channel, cursor) => isWanted(channel) && cursor.delete());
-  const { tools, place } = recall('view'); // release 0.3.0 kept the last view here
+  // A `view` record that release 0.3.0 has left in localStorage names the last board.
+  const { tools, place } = recall('view');
   if (drawings.some(({ name }) => name === place?.board)) remember('view', { tools });
 }
 
