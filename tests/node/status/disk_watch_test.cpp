@@ -131,8 +131,8 @@ TEST_F(DiskWatchTest, AScrubIsOverdueAfterAWeekOfUptimeInSeveralProcesses) {
 
 TEST_F(DiskWatchTest, AHistoryThatAnEarlierReleaseHasTrimmedIsANoteForAMonth) {
   now.time_us += 1;
-  const std::map<std::string, std::string> meta{{"disk watch", "0 0 0 0 0 " + std::to_string(now.time_us)}};
-  DiskWatch upgraded(meta);
+  const std::map<std::string, std::string> stored{{"disk watch", "0 0 0 0 0 " + std::to_string(now.time_us)}};
+  DiskWatch upgraded(stored);
   upgraded.update(now, 1);
   EXPECT_THAT(texts_of(notes({}, now)), ElementsAre(HasSubstr("dropped erased strokes before history_days")));
   now.time_us += kLostShownUs;
