@@ -84,11 +84,13 @@ test('an address without a protocol or a path works, and one that is no list', a
 test('an unknown option or an impossible value throws, with the nearest known name', async () => {
   const options = { discover: discover(), WebSocket };
   await assert.rejects(open('drawing_options', { ...options, presense: true }), /presense, nearest: presence/);
-  await assert.rejects(open('drawing_options', { ...options, last: 50 }), /unknown option last/);
+  await assert.rejects(open('drawing_options', { ...options, last: 50 }), /unknown option last, known: urls /);
   const { client } = await open('drawing_options', { ...options, x_own: 1 });
   try {
     for (const [call, message] of [
       [() => new InkmeshClient({ ...options, tokn: 'secret' }), /^unknown option tokn, nearest: token$/],
+      [() => new InkmeshClient({ ...options, websocket: WebSocket }), /nearest: WebSocket$/],
+      [() => new InkmeshClient({ ...options, cursor: {} }), /cursor, known: /],
       [() => new Editor(client, 'a', { prepair() {} }), /nearest: prepare/],
       [() => client.subscribe('a', { curser: {} }), /nearest: cursor/],
       ...[10_001, '5', -1, 1.5, NaN, null].map((last) => [() => client.subscribe('a', { last }), /^last must be/]),

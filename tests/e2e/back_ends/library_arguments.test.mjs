@@ -99,6 +99,7 @@ const REFUSED = [
   [/after/, "mesh.channels('a', after='b')", "mesh.channels('a', { after: 'b' })"],
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
   [/^user must/, "mesh.connections(user='')", "mesh.connections({ user: '' })"],
+  [/limit, known: .*user/, 'mesh.connections(limit=1)', 'mesh.connections({ limit: 1 })'],
   [/usr, nearest: user/, "mesh.connections(usr='u')", "mesh.connections({ usr: 'u' })"],
   ...["{ client: 'c', op: 1, reason: 'r' }", "{ channel: 'a', origin: 'ws1~a', seq: 1 }", "{ 'ws1~a': [[1, 1]] }", '[1]']
     .map((strokes) => [/positional|only one argument/, "mesh.delete('a', [1])", `mesh.delete('a', ${strokes})`]),

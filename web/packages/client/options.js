@@ -6,7 +6,8 @@ export const CLIENT_OPTIONS =
   'urls discover stay client name color token WebSocket fetch fallback storage dataBytesMax clock';
 
 /**
- * Throws a TypeError for an unknown option, with the nearest known name. Names that begin with `x_`, `x-` or `_` are free.
+ * Throws a TypeError for an unknown option, with a known name that is near, or else with all. Names that begin with `x_`, `x-` or `_`
+ * are free.
  *
  * @param {string} name
  * @param {string[]} known
@@ -15,8 +16,12 @@ export function checkOptionName(name, known) {
   /** The number of letters that only one of the two names has. @param {string} other */
   const distance = (other) =>
     [...(name + other)].filter((letter) => name.includes(letter) !== other.includes(letter)).length;
-  if (!known.includes(name) && !/^(x[_-]|_)/.test(name))
-    throw new TypeError(`unknown option ${name}, nearest: ${known.sort((a, b) => distance(a) - distance(b))[0]}`);
+  if (known.includes(name) || /^(x[_-]|_)/.test(name)) return;
+  // The distance ignores the order of the letters, so the first one must agree.
+  const [nearest] = known
+    .filter((other) => /^(.)\1/i.test(name[0] + other[0]) && distance(other) < name.length / 2)
+    .sort((a, b) => distance(a) - distance(b));
+  throw new TypeError(`unknown option ${name}, ${nearest ? `nearest: ${nearest}` : `known: ${known.join(' ')}`}`);
 }
 
 /**

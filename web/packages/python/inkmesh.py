@@ -184,7 +184,9 @@ def _names_nearest_option(call: _Call) -> _Call:
     def checked(*arguments: Any, **options: Any) -> Any:
         for name in options:
             if name not in known:
-                raise TypeError(f"unknown option {name}, nearest: {difflib.get_close_matches(name, known, 1, 0)[0]}")
+                near = difflib.get_close_matches(name, known, 1)
+                hint = f"nearest: {near[0]}" if near else f"known: {' '.join(known)}"
+                raise TypeError(f"unknown option {name}, {hint}")
         return call(*arguments, **options)
 
     return cast(_Call, checked)
