@@ -1,4 +1,5 @@
 import { checkChannel } from '../client/errors.js';
+import { checkOptionName } from '../client/options.js';
 
 /** How far the clocks of servers and nodes may differ. */
 export const CLOCK_ERROR_MS = 60_000;
@@ -7,6 +8,12 @@ const RETENTION_MS = 300_000;
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 /** With these options the Redis adapters keep applications apart. Ignoring one would send its events to the clients of another. */
 const PREFIXES = ['key', 'channelPrefix', 'streamName'];
+const OPTIONS = 'discover urls stay token channel requestsTimeout strictRequests retention onError'.split(' ');
+/** An application that comes from one of the Redis adapters may keep their options. */
+const REDIS_OPTIONS = PREFIXES.concat(
+  ['parser', 'publishOnSpecificResponseChannel', 'subscriptionMode', 'heartbeatInterval', 'heartbeatTimeout'],
+  ['maxLen', 'readCount', 'sessionKeyPrefix', 'streamCount', 'blockTimeInMs', 'useShardedPubSub', 'onlyPlaintext'],
+);
 /** @type {Set<string>} */
 const ignored = new Set();
 
@@ -55,8 +62,12 @@ export function settingsOf(options, disconnectionMs) {
     if (PREFIXES.includes(name) && channel === undefined && value && value !== 'socket.io')
       throw new TypeError(`inkmesh-socketio: there is no option \`${name}\`. \`channel\` keeps applications apart`);
     if (value === undefined || ignored.has(name)) continue;
-    ignored.add(name);
-    process.emitWarning(`inkmesh-socketio: there is no option \`${name}\`, so it is ignored`);
+    if (REDIS_OPTIONS.includes(name)) {
+      ignored.add(name);
+      process.emitWarning(`inkmesh-socketio: \`${name}\` is an option for Redis, so it is ignored`);
+    } else {
+      checkOptionName(name, OPTIONS);
+    }
   }
   const leastRetention = disconnectionMs === undefined ? 1_000 : disconnectionMs + 2 * CLOCK_ERROR_MS;
   return {
