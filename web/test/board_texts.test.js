@@ -39,7 +39,10 @@ test('the mark tells whether changes are safe', async () => {
   assert.equal(describe(live, texts).detail, 'saved on 2 nodes');
   assert.equal(describe({ ...live, copies: 1 }, texts).detail, 'saved on 1 node');
   assert.equal(mark({ copies: undefined }), 'good: saved');
-  assert.equal(mark({ isIncomplete: true }), 'busy: parts are missing');
+  assert.equal(mark({ isIncomplete: true }), 'busy: saved · parts may be missing');
+  assert.equal(mark({ isIncomplete: true, readOnly: true }), `busy: ${texts.viewOnly} · parts may be missing`);
+  assert.equal(mark({ isIncomplete: true, waiting: 1 }), 'busy: saving');
+  assert.equal(mark({ isIncomplete: true, error: 'too large' }), 'bad: not saved');
   assert.equal(mark({ waiting: 1 }), 'busy: saving');
   assert.equal(mark({ waiting: 1 }, true), 'busy: 1 change waiting');
   assert.equal(mark({ connection: 'offline', waiting: 12 }), 'bad: offline: 12 changes waiting');

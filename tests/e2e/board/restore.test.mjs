@@ -141,7 +141,7 @@ it('nothing is restored offline or from an incomplete history; a full board is c
   });
   const dialog = await beforeVandal();
   await press(dialog, 'Back to how it was');
-  await dialog.getByText('Some changes are missing').waitFor();
+  await dialog.getByText('Some changes may be missing').waitFor();
   await page.unroute(/\/strokes\?/);
   await teacher.disconnect();
   await press(dialog, 'Back to how it was');

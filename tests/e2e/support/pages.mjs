@@ -10,7 +10,7 @@ import { storeCardBeforeLeaving } from './browser.mjs';
  * Waits until the mark of a board, pad or text says that all is saved.
  * @param {Page} page
  */
-export const saved = (page) => page.locator('.mark', { hasText: /^saved/ }).waitFor();
+export const saved = (page) => page.locator('.mark', { hasText: /^saved$/ }).waitFor();
 
 /**
  * @param {Page} page

@@ -29,8 +29,10 @@ export function describe(state, texts, error, isSlow) {
   }
   if (refusal) return { tone: 'bad', text: texts.notSaved, detail: refusal };
   if (state.full) return { tone: 'bad', text: count(texts.waiting, waiting) };
-  if (state.isIncomplete && waiting === 0)
-    return { tone: 'busy', text: texts.incomplete, detail: texts.historyIncomplete };
+  if (state.isIncomplete && waiting === 0) {
+    const own = readOnly ? texts.viewOnly : texts.savedAll;
+    return { tone: 'busy', text: `${own} · ${texts.incomplete}`, detail: texts.historyIncomplete };
+  }
   if (readOnly) return { tone: 'good', text: texts.viewOnly };
   if (waiting > 0 && isSlow) return { tone: 'busy', text: count(texts.waiting, waiting), ...withReason(texts.goOn) };
   if (waiting > 0) return { tone: 'busy', text: texts.saving };

@@ -273,10 +273,10 @@ test('a very long line is published as several strokes', async () => {
   for (const { data } of log) assert.ok(JSON.stringify(data).length < 64 * 1024);
 });
 
-test('a notice is visible while a part of the drawing is missing', async () => {
+test('a notice is visible while a part of the drawing may be missing', async () => {
   fixture.cluster.complete = false;
   const page = await fixture.show(0, 'part');
-  const notice = page.locator('.mark', { hasText: 'parts are missing' });
+  const notice = page.locator('.mark', { hasText: 'parts may be missing' });
   await notice.waitFor();
   fixture.cluster.complete = true;
   for (const node of fixture.cluster.nodes) {

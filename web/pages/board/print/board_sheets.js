@@ -36,7 +36,7 @@ export function boardSheets(api, texts) {
     const whole = pictureOf([origin, ...shown], files);
     const isIncomplete = shown.some((one) => one.type === 'image' && !files[one.fileId]);
     const part = [box[0] - x, box[1] - y, ...sizeOf(box)];
-    return { picture: cropped(whole, part, background), isWide, note: isIncomplete ? texts.incomplete : undefined };
+    return { picture: cropped(whole, part, background), isWide, note: isIncomplete ? texts.partMissing : undefined };
   });
 }
 
