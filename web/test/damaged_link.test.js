@@ -74,3 +74,26 @@ test('a name that is too long cannot be repaired', () => {
   for (const link of [`?board=${'x'.repeat(121)}`, `pad?board=${'ü'.repeat(50)}`, `text?room=${'x'.repeat(1_001)}`])
     assert.equal(repaired(link), undefined);
 });
+
+test('a name in the parameter of another page, or in a misspelled one, opens that drawing', () => {
+  const parameters = [
+    'board',
+    'room',
+    'bord',
+    'baord',
+    'voard',
+    'boards',
+    'Board',
+    'boardId',
+    'rom',
+    'roon',
+    'room_name',
+  ];
+  for (const start of ['?board', 'pad?board', 'encrypted?board', 'text?room']) {
+    for (const parameter of parameters) assert.equal(repaired(start.replace(/\w+$/, `${parameter}=a`)), `${start}=a`);
+  }
+  assert.equal(repaired('?board=&utm_source=mail&room=a+b#x'), '?board=a+b&utm_source=mail#x');
+  const others = ['utm_source', 'ref', 'from', 'brand', 'zoom', 'id', 'stay', 'door'].map((name) => `?${name}=1`);
+  for (const link of [...others, '?room=a&board=b', 'text?board=a&room=b', '?room=', 'boards?room=a'])
+    assert.equal(repaired(link), link);
+});

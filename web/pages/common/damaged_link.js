@@ -87,6 +87,18 @@ function repairName(name, page, token) {
   return candidates.find(isNamedByToken) ?? generated ?? name;
 }
 
+/** Whether one wrong, missing, added or swapped letter at most separates two words. @param {string} a @param {string} b */
+function isNear(a, b) {
+  if (a && a[0] === b[0]) return isNear(a.slice(1), b.slice(1));
+  return [a, a.slice(1)].some((rest) => rest === b || rest === b.slice(1)) || a === b[1] + b[0] + b.slice(2);
+}
+
+/** Whether a parameter is meant to name the drawing, such as `room`, `bord` or `boardId`. @param {string} parameter */
+function namesDrawing(parameter) {
+  const word = parameter.toLowerCase().replace(/[-_]?(id|name)$/, '');
+  return word !== 'zoom' && (isNear(word, 'board') || isNear(word, 'room'));
+}
+
 /**
  * @param {string} page The last part of the path.
  * @param {string} search With its `?`.
@@ -103,6 +115,12 @@ export function repairLink(page, search, hash, isNameExact = false) {
   if (/^1\W+$/.test(query.get('stay'))) query.set('stay', '1');
 
   const field = page === 'text' ? 'room' : 'board';
+  // Without its name the page would open "demo", which everybody shares.
+  const meant = [...query].find(([parameter, value]) => value.trim() && namesDrawing(parameter));
+  if (meant && page !== 'boards' && !query.get(field)?.trim()) {
+    query.delete(meant[0]);
+    query.set(field, meant[1]);
+  }
   const given = query.get(field)?.trim();
   if (given && page !== 'boards') {
     const name = isNameExact ? given : repairName(given, page, secrets.get('token'));
