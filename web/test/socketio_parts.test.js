@@ -7,6 +7,7 @@ import { decode, encode } from '../packages/socketio/codec.js';
 import { Expiry } from '../packages/socketio/expiry.js';
 import { Inbox } from '../packages/socketio/inbox.js';
 import { Intake } from '../packages/socketio/intake.js';
+import { Joining } from '../packages/socketio/joining.js';
 import { LineQueue } from '../packages/socketio/lines.js';
 import { Links } from '../packages/socketio/links.js';
 import { positionOf } from '../packages/socketio/offsets.js';
@@ -263,6 +264,26 @@ test('a server that has vanished is awaited briefly, or as long as a failover ta
   assert.deepEqual([servers.ids, got], [[], [`left out ${A}`, `left out ${B}`]]);
   list(A);
   assert.deepEqual(servers.ids, [A]);
+});
+
+test('a starting server waits for a failover unless it is told of all servers, and reports a missing node', (t) => {
+  const { servers } = requesting(t);
+  /** The first second at which it is ready, and the number of reports. */
+  const join = (presence, greeting) => {
+    let [second, reports] = [0, 0];
+    const healthy = { isCurrent: true, isSettled: true, mayHideFailure: false, unreachable: [] };
+    const joining = new Joining({ servers, presence: { ...healthy, ...presence } }, () => ++reports);
+    if (greeting) joining.greeted(A, greeting);
+    while (second < 99 && !joining.end(1_000 * second)) ++second;
+    return [second, reports];
+  };
+  assert.deepEqual(join({}), [0, 0]);
+  assert.deepEqual(join({ unreachable: ['ws2'] }), [0, 1]);
+  for (const presence of [{ isSettled: false }, { mayHideFailure: true }]) {
+    assert.deepEqual(join(presence), [10, 1]);
+    assert.deepEqual(join(presence, { isPartial: true }), [10, 1]);
+    assert.deepEqual(join(presence, {}), [0, 0]);
+  }
 });
 
 test('calls that wait for an equal one share the next answer', async () => {

@@ -3,12 +3,12 @@ import { decode, encode } from './codec.js';
 import { Exchange } from './exchange.js';
 import { Inbox } from './inbox.js';
 import { Intake, RECENT_MS } from './intake.js';
+import { Joining } from './joining.js';
 import { RecoveryLog } from './recovery.js';
 import { GRACE_MS, Requests, cutoffOf } from './requests.js';
 import { SharedCalls } from './shared_calls.js';
 import { Shutdown } from './shutdown.js';
 
-const GREETINGS_MS = 3_000; // a server that hangs must not keep a new one from becoming ready
 const NAMESPACES_MAX = 100; // in a greeting. A server with more names none, and so counts for all
 
 /**
@@ -23,8 +23,8 @@ export class Member {
   #becomeReady;
   /** @type {Promise<void>} Resolves when this server and the others know each other. */
   ready = new Promise((resolve) => (this.#becomeReady = resolve));
-  /** @type {{greeted: Set<string>, deadline?: number} | undefined} Until then. */
-  #joining = { greeted: new Set() };
+  /** @type {Joining | undefined} Until then. */
+  #joining;
   #parser;
   #exchange;
   #intake;
@@ -63,6 +63,7 @@ export class Member {
         if (this.log) this.log.isComplete = true;
       },
     });
+    this.#joining = new Joining(exchange, settings.report);
     this.#inbox = new Inbox(this.#intake.reader, (from, line) => this.#take(from, line));
     exchange.connection.on('tick', () => this.#inbox.expire());
     this.#requests = new Requests(exchange.servers, {
@@ -228,18 +229,11 @@ export class Member {
 
   /** @param {string[]} appeared */
   #serversChanged(appeared) {
-    const { servers, presence } = this.#exchange;
     if (appeared.length > 0) this.#greet(appeared);
     this.#requests.delayed(appeared);
-    const joining = this.#joining;
-    if (joining && presence.isCurrent) {
-      joining.deadline ??= performance.now() + GREETINGS_MS;
-      // While a node is down, all other servers may be failing over. The first that returns names the rest.
-      const knowsAll = joining.greeted.size > 0 || presence.isSettled;
-      if ((knowsAll && servers.listed.every((id) => joining.greeted.has(id))) || performance.now() > joining.deadline) {
-        this.#joining = undefined;
-        this.#becomeReady();
-      }
+    if (this.#joining?.end(performance.now())) {
+      this.#joining = undefined;
+      this.#becomeReady();
     }
     this.#requests.check();
   }
@@ -256,7 +250,9 @@ export class Member {
 
   /** @param {string[]} greeted */
   #greet(greeted) {
-    const data = { greeted, servers: this.#exchange.servers.told, namespaces: this.#namespaces };
+    const { told, ids } = this.#exchange.servers;
+    const isPartial = this.#joining !== undefined || told.length < ids.length;
+    const data = { greeted, servers: told, isPartial, namespaces: this.#namespaces };
     this.#announced = JSON.stringify(data.namespaces);
     this.#exchange.writer.write(encode(this.shutdown.isClosed ? { type: 'closed' } : { type: 'hello', data }));
   }
@@ -266,10 +262,7 @@ export class Member {
     const { servers, connection } = this.#exchange;
     servers.setClosed(from, type === 'closed');
     servers.setNamespaces(from, data?.namespaces);
-    if (this.#joining && data?.greeted.includes(connection.id)) {
-      this.#joining.greeted.add(from);
-      servers.learn(data.servers ?? []);
-    }
+    if (data?.greeted.includes(connection.id)) this.#joining?.greeted(from, data);
     this.#serversChanged([]);
   }
 

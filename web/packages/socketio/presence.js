@@ -2,6 +2,8 @@ import { TICK_MS } from './connection.js';
 
 const POLL_MS = 1_000;
 const INCOMPLETE_MS = 1_500; // distant nodes need less to answer
+const SLOW_MS = 300; // before `live`, a node waits 400 ms for a silent peer that has the channel open
+const SILENT_PEER_MS = 2_000; // then a node names that peer as unreachable
 const FAILOVER_MS = 4_000; // after the nodes have noticed a failure, the servers of that node need less to reach another one
 
 /**
@@ -12,7 +14,9 @@ export class Presence {
   /** The list comes from a node that reaches the cluster. */
   isCurrent = false;
   /** @type {string[]} The nodes whose clients are not listed. */
-  #unreachable = [];
+  unreachable = [];
+  /** The subscription was slow, so a node may have begun to hang, which nobody has noticed yet. */
+  mayHideFailure = false;
   /** Each new subscription and each new doubt starts a round. */
   #round = { ms: 0, isTrusted: false, isAsking: false, cancelProbe: () => {} };
   #rounds = 1;
@@ -32,7 +36,12 @@ export class Presence {
     this.#subscription = subscription;
     this.#listener = listener;
     subscription.on('state', () => subscription.state !== 'live' && this.#startRound());
-    subscription.on('live', ({ complete }) => complete && this.#trust());
+    let connectedAt = performance.now();
+    connection.on('changed', () => (connectedAt = performance.now()));
+    subscription.on('live', ({ complete }) => {
+      this.mayHideFailure = performance.now() > connectedAt + SLOW_MS;
+      if (complete) this.#trust();
+    });
     subscription.on('presence', (_, { left }) => {
       listener.changed();
       if (left.length > 0) this.#ask();
@@ -71,12 +80,14 @@ export class Presence {
     const round = this.#round;
     if (!round.isTrusted || round.isAsking) return;
     round.isAsking = true;
+    const askedMs = round.ms;
     this.#client._request({ type: 'presence', channel: this.#subscription.channel }, (answer) => {
       round.isAsking = false;
       if (round !== this.#round || answer.type !== 'presence') return; // the next poll asks again
-      const before = this.#unreachable;
-      this.#unreachable = answer.unreachable ?? [];
-      if (this.#unreachable.every((node) => before.includes(node))) this.isCurrent = true;
+      if (askedMs >= SILENT_PEER_MS) this.mayHideFailure = false;
+      const before = this.unreachable;
+      this.unreachable = answer.unreachable ?? [];
+      if (this.unreachable.every((node) => before.includes(node))) this.isCurrent = true;
       else {
         this.#startRound();
         this.#probe();

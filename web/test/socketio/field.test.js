@@ -198,9 +198,41 @@ test('a server that starts alone while a node is down waits for servers that may
     const io = await application.serve(cluster.nodes[0]);
     await io.adapter().ready;
     assert.ok(performance.now() >= began + 3_000);
+    assert.deepEqual(await io.fetchSockets(), []);
+    assert.match(application.errors.join(), /started without ws2\. Requests leave out/);
   } finally {
     cluster.nodes[1].resume();
   }
+});
+
+test('servers that start just after a node began to hang find the clients of its server', async (t) => {
+  const application = new Application();
+  application.options.token = issuer.token({ [application.channel]: 'write' });
+  t.after(() => application.stop());
+  const old = await application.serve(cluster.nodes[2]);
+  await old.adapter().ready;
+  const client = await application.connect(old);
+  cluster.nodes[2].pause();
+  try {
+    const urls = [cluster.urls[0]];
+    const started = await Promise.all([1, 2].map(() => application.serve({}, { urls })));
+    for (const ids of await Promise.all(started.map((io) => io.allSockets()))) assert.deepEqual([...ids], [client.id]);
+  } finally {
+    cluster.nodes[2].resume();
+  }
+});
+
+test('servers whose token has no `sub` find each other', async (t) => {
+  const application = new Application();
+  application.options.token = issuer.token({}, { sub: null, channels: { [application.channel]: 'admin' } });
+  t.after(() => application.stop());
+  const [a, b] = await Promise.all(cluster.nodes.slice(0, 2).map((node) => application.serve(node)));
+  await Promise.all([a, b].map((io) => io.adapter().ready));
+  const client = await application.connect(b);
+  assert.deepEqual(
+    (await a.fetchSockets()).map(({ id }) => id),
+    [client.id],
+  );
 });
 
 test('a server of the last release reaches the clients of a current one, also with requests', async (t) => {

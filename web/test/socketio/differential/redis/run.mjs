@@ -174,10 +174,12 @@ export class Run {
     if (new Set(actual.names).size < actual.names.length) throw differs('repeats an answer');
     if (actual.names.some((name) => isSteady(name) && !expected.names.includes(name))) throw differs('has too much');
     if (!missing.every((name) => this.#isReported(index, parseInt(name)))) {
-      // A server that starts while all others are reconnecting cannot know them. On a busy machine, that can be at any time.
+      // With the last release, a server that starts while all others are reconnecting does not wait for them. On a busy machine, servers
+      // can be reconnecting at any time.
       const { startedIn } = this.#servers[index];
       const isAlone = startedIn === 'fault' && actual.names.every((name) => parseInt(name) === index);
-      if (!(isStrict ? isAlone : startedIn)) throw differs('is silently incomplete');
+      if (!(isStrict ? isAlone && this.script.adapter !== 'current' : startedIn))
+        throw differs('is silently incomplete');
       ++tally.unknown;
       return;
     }
