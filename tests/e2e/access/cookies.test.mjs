@@ -109,7 +109,7 @@ const socketUrl = (target) => draw.replace('http', 'ws') + target;
 // has had, and keeps the `refusals` that it has reported.
 
 function joinYjs(client, name, user) {
-  const opened = openPage(client, { http: draw }, name, { ws: { headers: user.headers } });
+  const opened = openPage(client, { http: draw }, name, { ws: { headers: user.headers }, params: { x_user: user.id } });
   let connections = 0;
   opened.provider.on('status', ({ status }) => (connections += status === 'connected'));
   return {
@@ -237,6 +237,21 @@ describe('open connections', { concurrency: true }, () => {
     await recipe.askAgain(user);
     await until('a refusal', () => own.refusals.length > 0);
     assert.match(`${own.refusals[0]}`, /may not read|^403$/);
+  });
+
+  itWith(ALL_CLIENTS, 'if another user logs in at the browser, edits wait for their author', async (client) => {
+    const [ann, bob] = [logIn({ id: `ann+é&${client}@example.org` }), logIn()];
+    const room = `team7:${bob.id}`;
+    const own = await openPage(client, { http: draw }, room, { ws: { headers: ann.headers }, params: { x_user: ann.id } }).synced();
+    const stored = async () => (await ask(bob.headers, `/documents/${room}`)).text();
+    let attempts = 0;
+    sessions.set(ann.headers.cookie, { ...bob, get isLoggedIn() { return ++attempts; } });
+    own.breakConnection();
+    own.write('SECRET');
+    await until('the client has tried twice', () => attempts >= 2);
+    assert.doesNotMatch(await stored(), /SECRET/);
+    sessions.set(ann.headers.cookie, ann);
+    await until("Ann's edit is stored", async () => (await stored()).includes('SECRET'));
   });
 
   itWith(HOCUSPOCUS, 'a placeholder for a token is refused', (client) =>

@@ -49,6 +49,7 @@ export function itWith(clients, title, test) {
  * @property {Y.Doc} [doc]
  * @property {object} [ws] options of the package ws. By default it offers no compression, which would only cost time
  * @property {any} [socket] of sharedSocket()
+ * @property {Record<string, string>} [params] of the address
  */
 
 /** @param {Address} node */
@@ -170,10 +171,10 @@ class HocuspocusPage extends Page {
   stateless = [];
 
   /** @param {string} client @param {Address} node @param {string} room @param {Settings} settings */
-  constructor(client, node, room, { token, doc = new Y.Doc(), ws, socket }) {
+  constructor(client, node, room, { token, doc = new Y.Doc(), ws, socket, params }) {
     super(doc);
     this.ownsSocket = socket === undefined;
-    this.socket = socket ?? sharedSocket(client, node, ws);
+    this.socket = socket ?? sharedSocket(client, node, ws, params && `?${new URLSearchParams(params)}`);
     // Without `broadcast: false`, providers of release 2 in one process would also talk directly to each other.
     const settings = { websocketProvider: this.socket, name: room, document: doc, token, broadcast: false };
     this.provider = new RELEASES[client].HocuspocusProvider(settings);
@@ -217,9 +218,9 @@ class WebsocketPage extends Page {
   denials = 0;
 
   /** @param {string} client @param {Address} node @param {string} room @param {Settings} settings */
-  constructor(client, node, room, { token, doc = new Y.Doc(), ws }) {
+  constructor(client, node, room, { token, doc = new Y.Doc(), ws, params }) {
     super(doc);
-    const settings = { disableBc: true, WebSocketPolyfill: webSocketWith(ws), params: token ? { token } : {}, maxBackoffTime: 500 };
+    const settings = { disableBc: true, WebSocketPolyfill: webSocketWith(ws), params: { ...params, ...(token && { token }) }, maxBackoffTime: 500 };
     this.provider = new RELEASES[client](urlOf(node), room, doc, settings);
     this.provider.messageHandlers[2] = () => ++this.denials;
     this.provider.on('sync', (/** @type {boolean} */ state) => state && this.claims.push(this.text.toString()));
