@@ -15,6 +15,7 @@ import { Reader, isPart } from '../packages/socketio/reader.js';
 import { RecoveryLog } from '../packages/socketio/recovery.js';
 import { GRACE_MS, Requests } from '../packages/socketio/requests.js';
 import { Servers } from '../packages/socketio/servers.js';
+import { Emitter, createAdapter } from '../packages/socketio/index.js';
 import { settingsOf } from '../packages/socketio/settings.js';
 import { SharedCalls } from '../packages/socketio/shared_calls.js';
 import { Writer } from '../packages/socketio/writer.js';
@@ -615,7 +616,18 @@ test('mutated lines, parts and offsets are refused or well-formed, and reach no 
   assert.deepEqual(Object.getOwnPropertyNames(Object.prototype), names);
 });
 
-test('an option is refused only if ignoring it could put two applications on one channel', (t) => {
+test('the adapter and the emitter refuse an unknown option', () => {
+  for (const make of [createAdapter, (options) => new Emitter(options)]) {
+    for (const [name, message] of [
+      ['chanel', /chanel, nearest: channel$/],
+      ['requestTimeout', /nearest: requestsTimeout$/],
+      ['prefix', /prefix, known: .* channel /],
+    ])
+      assert.throws(() => make({ discover: 'http://127.0.0.1:1', [name]: 'shop' }), { name: 'TypeError', message });
+  }
+});
+
+test('an option for Redis is refused only if ignoring it could put two applications on one channel', (t) => {
   const discover = 'http://a';
   const warn = t.mock.method(process, 'emitWarning', () => {});
   assert.throws(() => settingsOf({ discover, key: 'shop' }), /no option `key`. `channel` keeps/);
@@ -626,6 +638,7 @@ test('an option is refused only if ignoring it could put two applications on one
     { parser: {} },
     { strictRequests: true },
     { other: undefined },
+    { x_own: 1 },
   ])
     assert.equal(settingsOf({ discover, ...more }).channel, more.channel ?? 'socket.io');
   assert.deepEqual(
