@@ -30,10 +30,16 @@ std::string verdict(const std::string& headers, SignInCaller caller = {true}, co
 TEST(SignInGate, OnlyAProxyWithTheSecretVouches) {
   EXPECT_EQ(verdict("x-user:  CN=Zoë, OU=Staff \r\n"), "CN=Zoë, OU=Staff");
   const std::string name = "X-Inkmesh-Proxy-Secret: ";
-  for (const std::string& proof : {std::string(), name + "\r\n", name + kSecret.substr(1) + "\r\n",
-                                   name + kSecret + "s\r\n", name + "guess\r\n" + kProof, "Other: " + kProof})
+  const auto proofs = {std::string(),
+                       name + "\r\n",
+                       name + kSecret.substr(1) + "\r\n",
+                       name + kSecret + "s\r\n",
+                       name + "guess\r\n" + kProof,
+                       "Other: " + kProof};
+  for (const std::string& proof : proofs)
     EXPECT_THAT(verdict("X-User: ann\r\n", {true}, "/sign-in", proof), HasSubstr("must also send")) << proof;
-  for (const std::string& weak : {std::string("\n"), kSecret.substr(1), kSecret + " ", kSecret + "\n" + kSecret})
+  const auto secrets = {std::string("\n"), kSecret.substr(1), kSecret + " ", kSecret + "\n" + kSecret};
+  for (const std::string& weak : secrets)
     EXPECT_THROW(access::ProxySecret{weak}, std::runtime_error) << weak;
 }
 

@@ -93,7 +93,7 @@ std::optional<ProblemCode> HttpAnswer::problem() const {
 
 std::string refusal_of(const HttpAnswer& answer, const std::string& url, const std::string& action,
                        const std::string& needs) {
-  const std::string message = answer.message();
+  std::string message = answer.message();
   const std::string reason = message.empty() ? "" : " (" + message + ")";
   if (answer.status == 401) return "the node wants a valid token with the right admin: --token names it" + reason;
   if (answer.problem() == ProblemCode::local_only) return message;
