@@ -175,7 +175,8 @@ HttpResponse upgrade_required() {
 
 /// 401 asks for a token. With one, another answer would be the same.
 HttpResponse HttpRequest::denied(std::string_view what, std::string_view on) const {
-  return http_refusal(access.token == nullptr ? 401 : 403, denial_problem(access), denial(access, what, on));
+  const bool token_may_help = access.token == nullptr && !access.is_unknown_page;
+  return http_refusal(token_may_help ? 401 : 403, denial_problem(access), denial(access, what, on));
 }
 
 HttpResponse HttpRequest::malformed(const char* fault) {
