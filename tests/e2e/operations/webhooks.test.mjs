@@ -7,6 +7,7 @@ import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import https from 'node:https';
 import path from 'node:path';
+import { text as bodyOf } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { receiver } from '../fixtures/webhook_receiver.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
@@ -173,8 +174,12 @@ it('a receiver gets the pause that it asks for, up to a limit that is named, and
 });
 
 it('a 2xx counts although its body never ends', async () => {
-  const { delivered, failures } = await statusOf('main');
-  main.trouble = (request, response) => response.writeHead(200).write('x'.repeat(5000));
+  const { failures } = await statusOf('main');
+  let delivered; // by ws1 before this call. It has one call at a time, so the last test's is counted by then
+  main.trouble = async (request, response) => {
+    if (/"ws1".*drawing_long_answer/.test(await bodyOf(request))) delivered = (await statusOf('main')).delivered;
+    response.writeHead(200).write('x'.repeat(5000));
+  };
   await draw('drawing_long_answer');
   await until('the call counts', async () => (await statusOf('main')).delivered > delivered);
   assert.equal((await statusOf('main')).failures, failures);
