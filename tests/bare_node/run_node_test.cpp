@@ -123,7 +123,7 @@ class RunNode : public ::testing::Test {
   /// A whole answer, until the node closes.
   std::string ask(const std::string& method, const std::string& target, const std::string& body = "") const {
     const int fd = connect_client();
-    const std::string request = method + " " + target + " HTTP/1.1\r\nHost: ws1\r\nConnection: close\r\n" +
+    const std::string request = method + " " + target + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
                                 (body.empty() ? "" : "Content-Length: " + std::to_string(body.size()) + "\r\n") +
                                 "\r\n" + body;
     EXPECT_EQ(send(fd, request.data(), request.size(), MSG_NOSIGNAL), static_cast<ssize_t>(request.size()));
@@ -284,7 +284,8 @@ TEST_F(RunNode, SaysGoodbyeToItsClients) {
   ASSERT_TRUE(start());
   const int client = connect_client();
   const std::string upgrade =
-      "GET /ws HTTP/1.1\r\nHost: ws1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+      "GET /ws HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: "
+      "13\r\n"
       "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
   ASSERT_EQ(send(client, upgrade.data(), upgrade.size(), MSG_NOSIGNAL), static_cast<ssize_t>(upgrade.size()));
   char first = 0;

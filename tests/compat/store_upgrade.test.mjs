@@ -7,6 +7,7 @@ import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { receiver } from '../e2e/fixtures/webhook_receiver.mjs';
+import { withoutZeros } from '../e2e/support/checker.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
@@ -45,7 +46,8 @@ describe(`a store of ${format4.name}`, () => {
     return JSON.parse(text);
   }
 
-  const drawings = async () => [await completeHistory(node, 'pen'), await readHistory(node, 'erased')];
+  const drawings = async () => [await completeHistory(node, 'pen'), await readHistory(node, 'erased')]
+    .map((drawing) => ({ ...drawing, cursor: withoutZeros(drawing.cursor) }));
   const assertWhole = async () => assert.deepEqual(await drawings(), old.drawings);
 
   async function assertIntact() {

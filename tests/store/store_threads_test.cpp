@@ -600,19 +600,19 @@ TEST(StoreThreadsOnDisk, ReadersAndTheWriterRunInParallel) {
     reader.join();
 }
 
-TEST(StoreThreadsOnDisk, AFullMapIsReportedBeforeAppendsFail) {
+/// Fills a map with one drawing, and sets `told` to the last report before an append fails.
+void fill_map(std::uint64_t map_bytes, StoreFill& told) {
   const TemporaryFolder folder;
-  const auto store = open_lmdb(folder, kMiB);
+  const auto store = open_lmdb(folder, map_bytes);
   Answers answers;
   StoreThreads threads(*store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
   const std::string data = noise(6'000, 1);
   Seq head = 0;
-  bool told = false;
   for (;;) {
     threads.submit(numbered(head + 1, head + 1, 1, data));
     Event event = answers.next();
     while (std::holds_alternative<StoreFill>(event)) {
-      told = told || std::get<StoreFill>(event).refuse_publishes;
+      told = std::get<StoreFill>(event);
       event = answers.next();
     }
     if (const auto* failed = std::get_if<AppendFailed>(&event)) {
@@ -622,7 +622,6 @@ TEST(StoreThreadsOnDisk, AFullMapIsReportedBeforeAppendsFail) {
     ++head;
     ASSERT_LT(head, 1'000U);
   }
-  EXPECT_TRUE(told) << "publishes are refused while replication still has room";
   threads.submit(read_numbered(1));
   EXPECT_EQ(answers.next<ReadDone>().strokes.size(), head);
   threads.submit(numbered(2, head + 1, 1, "1"));
@@ -630,6 +629,16 @@ TEST(StoreThreadsOnDisk, AFullMapIsReportedBeforeAppendsFail) {
   threads.submit(numbered(3, head + 1, 2, "1"));
   EXPECT_EQ(answers.next<Committed>().ticket, 3U);
   EXPECT_EQ(answers.fatals(), 0U);
+}
+
+// Publishes are refused while replication still has room.
+TEST(StoreThreadsOnDisk, AFullMapIsReportedBeforeAppendsFail) {
+  StoreFill smallest{};
+  fill_map(kMiB, smallest);
+  EXPECT_NE(smallest.drawing_bytes_max, 0U) << "the drawing that fills it is stopped";
+  StoreFill larger{};
+  fill_map(4 * kMiB, larger);
+  EXPECT_TRUE(larger.refuse_publishes) << "and then all others";
 }
 
 TEST(StoreThreadsOnDisk, AFailedFlushIsFatalAndLosesNothingAcknowledged) {

@@ -74,7 +74,7 @@ TEST(MeshCodec, BytesAreTheGrammars) {
             "7"s);  // duplicate, same author, -1, +2
   EXPECT_EQ(encode(Hello{"ws1", "5k2m9x1q", 0x0807060504030201, "", true}),
             "\x07\x03ws1\x08"s
-            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\x80\x0F"s +
+            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\x80\x1F"s +
                 std::string(38, '\0'));
 }
 

@@ -116,8 +116,7 @@ TEST(Publisher, AFinalRefusalNamesTheStroke) {
     publisher.take(error(R"("id":1,)", "op_reused", 0), kStart);
     FAIL() << "accepted";
   } catch (const std::runtime_error& refused) {
-    EXPECT_STREQ(refused.what(),
-                 "stroke 1: op_reused: why (this --client has drawn something else here: choose another name)");
+    EXPECT_STREQ(refused.what(), "stroke 1: op_reused: why (this --client has drawn here before: choose another name)");
   }
   EXPECT_THROW(publisher.take(error("", "unauthorized", 0), kStart), std::runtime_error);
   EXPECT_THROW(publisher.take(error(R"("id":1,)", "storage_full", 1000), kStart), std::runtime_error);

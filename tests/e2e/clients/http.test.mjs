@@ -111,20 +111,17 @@ describe('probes', () => {
 describe('GET /status?node=ID', () => {
   // The peer would refuse the whole frame, and never answer.
   for (const channel of ['no channel', '\0', 'x'.repeat(300)]) {
-    it(`the invalid channel ${JSON.stringify(channel.slice(0, 10))} does not reach the mesh`, async () => {
-      const url = `${cluster.nodes[0].http}/status?node=ws2&channel=${encodeURIComponent(channel)}`;
-      const status = await until('ws2 answers', async () => {
-        const answer = await fetch(url);
-        const body = await answer.json();
-        return answer.ok && body;
-      });
-      assert.equal(status.node, 'ws2');
+    it(`the invalid channel ${JSON.stringify(channel.slice(0, 10))} is refused before it reaches the mesh`, async () => {
+      const answer = await fetch(`${cluster.nodes[0].http}/status?node=ws2&channel=${encodeURIComponent(channel)}`);
+      assert.equal(answer.status, 400);
+      assert.match((await answer.json()).message, /channel/);
     });
   }
 
-  it('a value that no node id can have belongs to the caller, as before this parameter', async () => {
+  it('a value that no node id can have is refused', async () => {
     const answer = await fetch(`${cluster.nodes[0].http}/status?node=draw.example.org`);
-    assert.equal((await answer.json()).node, 'ws1');
+    assert.equal(answer.status, 400);
+    assert.match((await answer.json()).message, /node/);
   });
 });
 

@@ -223,7 +223,9 @@ it('one server with TLS grows to three, with host names and IPv6', async () => {
 });
 
 it('a school goes from an empty server to the first class link', async () => {
-  const [install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
+  const commands = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
+  // single_sign_on.test.mjs uses the line for nginx.
+  const [install, invite, revoke, ofAdmin, ...more] = commands.filter((code) => !code.includes('inkmesh-secret.conf'));
   assert.deepEqual(more, []);
   assert.ok(install.includes(`inkmesh_${version}_amd64.deb`));
   const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts; HOME=$PWD\n${install.trimEnd()} --yes`);
