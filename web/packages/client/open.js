@@ -35,7 +35,7 @@ const COPY_LENGTH_MAX = 10_000_000; // characters. Larger drawings have no copy
  *
  * @template [T=any] The type of the strokes' `data`.
  * @param {string} channel
- * @param {OpenOptions} [options]
+ * @param {OpenOptions} [given]
  * @returns {Promise<Editor<T>>} Its `client` is a new InkmeshClient, for further channels. Close that to end the connection.
  */
 export async function open(channel, given = {}) {
