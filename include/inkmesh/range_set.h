@@ -2,6 +2,7 @@
 // removed strokes (for each client its ops).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -9,6 +10,8 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "inkmesh/range_key.h"
 
 namespace inkmesh {
 
@@ -26,7 +29,7 @@ class RangeSet {
  public:
   /// Ascending, and at least one number lies between two ranges.
   using Ranges = std::vector<NumberRange>;
-  using Entries = std::vector<std::pair<std::string, Ranges>>;
+  using Entries = std::vector<std::pair<RangeKey, Ranges>>;
 
   RangeSet() = default;
   /// Names and ranges in any order. They may repeat and overlap. Each range has first <= last.
@@ -34,6 +37,19 @@ class RangeSet {
 
   void add(std::string_view name, NumberRange range);
   void add(const RangeSet& other);
+  /// The keys for which `test(key)` holds, with their ranges.
+  template <typename Test>
+  RangeSet only(const Test& test) const {
+    RangeSet part;
+    for (const auto& entry : entries_) {
+      if (test(entry.first)) part.entries_.push_back(entry);
+    }
+    return part;
+  }
+  template <typename Test>
+  bool has_key(const Test& test) const {
+    return std::any_of(entries_.begin(), entries_.end(), [&test](const auto& entry) { return test(entry.first); });
+  }
   bool has(std::string_view name, std::uint64_t number) const;
   static bool has(const Ranges& ranges, std::uint64_t number);
   /// Empty if the set lacks the name.

@@ -211,8 +211,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   if (!forks.admits(peer, log, origin_log, last.seq)) return;
   forks.check_overlap(log, origin_log, run.strokes);
   divergence.on_run(peer, log, last);
-  if (membership.same_list(peer) && core::epoch_of(origin) == membership.process(peer).epoch)
-    list_change.note_peer_strokes();
+  if (membership.same_list(peer) && epoch_of(origin) == membership.process(peer).epoch) list_change.note_peer_strokes();
   if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) clocks.ahead(origin, last.ts);
   using Accepted = ChannelLogs::Accepted;
   const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;

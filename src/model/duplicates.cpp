@@ -26,8 +26,8 @@ Op op_after_clash(Op op, std::uint64_t hash) {
 
 void Duplicates::Copy::apply(const RangeSet& removes) {
   if (names_any(removes, origin, seqs)) removal = std::max(removal, Removal::plain);
-  if (names_any(removes, marked_name(origin, kOutdated), seqs)) removal = std::max(removal, Removal::outdated);
-  if (names_any(removes, marked_name(origin, kExpunged), seqs)) removal = Removal::expunged;
+  if (names_any(removes, RangeKey::permanent(origin, kOutdated), seqs)) removal = std::max(removal, Removal::outdated);
+  if (names_any(removes, RangeKey::permanent(origin, kExpunged), seqs)) removal = Removal::expunged;
 }
 
 Duplicates::Removal Duplicates::Pair::needed() const {
@@ -84,7 +84,7 @@ RangeSet Duplicates::next_removal() const {
     const Copy& orphan = pair.stroke;
     removes.add(orphan.origin, orphan.seqs);
     if (needed != Removal::plain)
-      removes.add(marked_name(orphan.origin, needed == Removal::expunged ? kExpunged : kOutdated), orphan.seqs);
+      removes.add(RangeKey::permanent(orphan.origin, needed == Removal::expunged ? kExpunged : kOutdated), orphan.seqs);
     if (++count == kOrphansPerRemoval) return removes;
   }
   for (const auto& [name, ranges] : unproven_.entries()) {

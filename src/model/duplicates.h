@@ -1,7 +1,7 @@
 // Duplicates: strokes of different origins with the same (client, op). A retry makes one while the first node is unreachable.
 //
 // A removal names strokes by origin and seq, so it misses a duplicate that its author did not know. Such a duplicate is an orphan, and
-// needs a removal of its own (marks: removal_marks.h):
+// needs a removal of its own (marks: inkmesh/range_key.h):
 //
 //   the other copy was removed    the orphan is removed
 //   with ~expunged                with ~expunged, even if it is only in the history by now

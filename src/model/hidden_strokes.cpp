@@ -45,7 +45,7 @@ void RemovedSet::add(const Stroke& entry) {
   RangeSet& strokes = unshared();
   if (entry.gap == nullptr && entry.data.empty()) strokes.add(entry.origin, {entry.seq, entry.seq});
   for (const auto& [name, ranges] : entry.removes->entries()) {
-    if (key_of(name).kind != RemovalKey::Kind::origin) continue;
+    if (name.kind() != KeyKind::origin) continue;
     for (const NumberRange& range : ranges)
       strokes.add(name, range);
     add_removal(removals_[name][entry.origin], ranges.back().last, {entry.seq, entry.ts});

@@ -51,7 +51,7 @@ bool is_of_key(std::string_view client, Op op) {
 }
 
 Seq expired_upto(const RangeSet& removes, std::string_view origin) {
-  const RangeSet::Ranges& outdated = removes.of(marked_name(origin, kOutdated));
+  const RangeSet::Ranges& outdated = removes.of(RangeKey::permanent(origin, kOutdated));
   return outdated.empty() || outdated.front().first != 1 ? 0 : outdated.front().last;
 }
 

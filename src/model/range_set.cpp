@@ -27,6 +27,30 @@ void append(Ranges& ranges, const NumberRange& range) {
   }
 }
 
+/// Adds the name if it is new. Only then is a text parsed.
+template <typename Name>
+Ranges& ranges_under(RangeSet::Entries& entries, const Name& name) {
+  auto entry = place_of(entries, name);
+  if (entry == entries.end() || entry->first != name) entry = entries.emplace(entry, name, Ranges());
+  return entry->second;
+}
+
+/// The ranges that touch the new one become one with it.
+void insert(Ranges& ranges, NumberRange range) {
+  const auto begin =
+      std::lower_bound(ranges.begin(), ranges.end(), range.first,
+                       [](const NumberRange& each, std::uint64_t first) { return each.last + 1 < first; });
+  auto end = begin;
+  for (; end != ranges.end() && end->first <= range.last + 1; ++end)
+    range = {std::min(range.first, end->first), std::max(range.last, end->last)};
+  if (begin == end) {
+    ranges.insert(begin, range);
+  } else {
+    *begin = range;
+    ranges.erase(begin + 1, end);
+  }
+}
+
 /// Removes a number from the begin of `bytes`. Nothing if there is none up to kNumberMax.
 std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
   std::uint64_t number = 0;
@@ -65,28 +89,14 @@ RangeSet::RangeSet(Entries entries) {
 }
 
 void RangeSet::add(std::string_view name, NumberRange range) {
-  auto entry = place_of(entries_, name);
-  if (entry == entries_.end() || entry->first != name) entry = entries_.emplace(entry, std::string(name), Ranges());
-  Ranges& ranges = entry->second;
-  // The ranges that touch the new one become one with it.
-  const auto begin =
-      std::lower_bound(ranges.begin(), ranges.end(), range.first,
-                       [](const NumberRange& each, std::uint64_t first) { return each.last + 1 < first; });
-  auto end = begin;
-  for (; end != ranges.end() && end->first <= range.last + 1; ++end)
-    range = {std::min(range.first, end->first), std::max(range.last, end->last)};
-  if (begin == end) {
-    ranges.insert(begin, range);
-  } else {
-    *begin = range;
-    ranges.erase(begin + 1, end);
-  }
+  insert(ranges_under(entries_, name), range);
 }
 
 void RangeSet::add(const RangeSet& other) {
-  for (const auto& [name, ranges] : other.entries_) {
+  for (const auto& [key, ranges] : other.entries_) {
+    Ranges& own = ranges_under(entries_, key);
     for (const NumberRange& range : ranges)
-      add(name, range);
+      insert(own, range);
   }
 }
 
@@ -101,14 +111,16 @@ RangeSet RangeSet::without(const RangeSet& other) const {
   for (const auto& [name, ranges] : entries_) {
     const Ranges& cuts = other.of(name);
     auto cut = cuts.begin();
+    Ranges rest;
     for (NumberRange range : ranges) {
       for (; cut != cuts.end() && cut->first <= range.last; ++cut) {
-        if (cut->first > range.first) left.add(name, {range.first, cut->first - 1});
+        if (cut->first > range.first) rest.push_back({range.first, cut->first - 1});
         range.first = std::max(range.first, cut->last + 1);
         if (cut->last > range.last) break;  // it may cut the next range too
       }
-      if (range.first <= range.last) left.add(name, range);
+      if (range.first <= range.last) rest.push_back(range);
     }
+    if (!rest.empty()) left.entries_.emplace_back(name, std::move(rest));
   }
   return left;
 }
@@ -131,7 +143,7 @@ std::size_t RangeSet::size() const {
 }
 
 std::size_t RangeSet::memory_bytes() const {
-  return entries_.size() * (sizeof(Entries::value_type) + kOriginBytesMax) + size() * sizeof(NumberRange);
+  return entries_.size() * (sizeof(std::string) + sizeof(Ranges) + kOriginBytesMax) + size() * sizeof(NumberRange);
 }
 
 std::string RangeSet::to_bytes() const {

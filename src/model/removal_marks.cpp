@@ -1,79 +1,20 @@
 #include "model/removal_marks.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
-#include <system_error>
-#include <vector>
+#include <utility>
 
 #include "base/reserved_names.h"
-#include "base/text.h"
+#include "model/unproven_removals.h"
 
 namespace inkmesh::core {
-namespace {
 
-/// `text`: the key without kUnproven.
-RemovalKey unproven_key(std::string_view text) {
-  if (text.size() <= kEpochBytes + 1 || text[kEpochBytes] != '-' || !can_be_epoch(text.substr(0, kEpochBytes)))
-    return {};
-  RemovalKey key{RemovalKey::Kind::unproven, text.substr(0, kEpochBytes)};
-  text.remove_prefix(kEpochBytes + 1);
-  for (const std::string_view mark : {kExpunged, kOutdated}) {
-    if (text.back() == mark[1]) key.mark = mark;
+RangeSet by_epoch(const RangeSet& removes, KeyKind kind) {
+  RangeSet::Entries entries;
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.kind() == kind) entries.emplace_back(key.epoch(), ranges);
   }
-  if (!key.mark.empty()) text.remove_suffix(1);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), key.latest.emplace());
-  return error == std::errc() && end == text.data() + text.size() ? key : RemovalKey();
-}
-
-/// The numbers of `all` up to `last` that `some` lacks.
-RangeSet::Ranges without(const RangeSet::Ranges& all, const RangeSet::Ranges& some, Seq last) {
-  RangeSet::Ranges rest;
-  auto next = some.begin();
-  for (NumberRange range : all) {
-    range.last = std::min(range.last, last);
-    while (range.first <= range.last) {
-      while (next != some.end() && next->last < range.first)
-        ++next;
-      if (next == some.end() || next->first > range.last) {
-        rest.push_back(range);
-        break;
-      }
-      if (next->first > range.first) rest.push_back({range.first, next->first - 1});
-      range.first = next->last + 1;
-    }
-  }
-  return rest;
-}
-
-}  // namespace
-
-RemovalKey key_of(std::string_view name) {
-  using Kind = RemovalKey::Kind;
-  for (const std::string_view mark : {kExpunged, kOutdated}) {
-    if (ends_with(name, mark)) return {Kind::permanent, node_of(name), mark};
-  }
-  if (is_replacement_mark(name)) return {Kind::replaced};
-  if (ends_with(name, kFinished)) return {Kind::finished};
-  if (ends_with(name, kOriginal)) return {Kind::original};
-  if (ends_with(name, kUnproven)) return unproven_key(node_of(name));
-  return name == kShapesContinue ? RemovalKey() : RemovalKey{Kind::origin, epoch_of(name)};
-}
-
-bool can_be_epoch(std::string_view text) {
-  const auto is_allowed = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z' && c != 'i' && c != 'l' && c != 'o' && c != 'u');
-  };
-  return text.size() == kEpochBytes && std::all_of(text.begin(), text.end(), is_allowed);
-}
-
-std::string_view epoch_of(std::string_view origin) {
-  return origin.substr(origin.rfind('~') + 1);
-}
-
-std::string_view forgotten_epoch(std::string_view name) {
-  const RemovalKey key = key_of(name);
-  return key.kind == RemovalKey::Kind::permanent ? key.epoch : std::string_view();
+  return RangeSet(std::move(entries));
 }
 
 std::string implicit_shape(std::string_view client, Op op) {
@@ -85,7 +26,7 @@ std::string implicit_shape(std::string_view client, Op op) {
 
 const std::string* replacement_mark_in(const RangeSet& removes) {
   for (const auto& [name, ranges] : removes.entries()) {
-    if (key_of(name).kind == RemovalKey::Kind::replaced) return &name;
+    if (name.kind() == KeyKind::replaced) return &name;
   }
   return nullptr;
 }
@@ -100,10 +41,6 @@ std::string shape_of(const Stroke& entry) {
   return mark != nullptr ? *mark : implicit_shape(entry.client, entry.op);
 }
 
-std::string marked_name(std::string_view origin, std::string_view mark) {
-  return std::string(epoch_of(origin)).append(mark);
-}
-
 bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs) {
   const RangeSet::Ranges& ranges = removes.of(name);
   const auto next = std::partition_point(ranges.begin(), ranges.end(),
@@ -112,63 +49,50 @@ bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs)
 }
 
 void add_removed_strokes(const RangeSet& removes, RangeSet& all) {
-  for (const auto& [name, ranges] : removes.entries()) {
-    const RemovalKey::Kind kind = key_of(name).kind;
-    if (kind == RemovalKey::Kind::replaced || kind == RemovalKey::Kind::original) continue;
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.kind() == KeyKind::replaced || key.kind() == KeyKind::original) continue;
     for (const NumberRange& range : ranges)
-      all.add(name, range);
+      all.add(key, range);
   }
 }
 
-bool removes_for_good(const RangeSet& removes, std::string_view mark) {
-  return std::any_of(removes.entries().begin(), removes.entries().end(), [mark](const auto& entry) {
-    const RemovalKey key = key_of(entry.first);
-    return key.kind == RemovalKey::Kind::permanent && (mark.empty() || key.mark == mark);
+bool removes_for_good(const RangeSet& removes, Mark mark) {
+  return removes.has_key([mark](const RangeKey& key) {
+    return key.kind() == KeyKind::permanent && (mark == Mark::none || key.mark() == mark);
   });
 }
 
-void add_marked(RangeSet& removes, std::string_view mark) {
+void add_marked(RangeSet& removes, Mark mark) {
   RangeSet::Entries marked;
-  for (const auto& [origin, ranges] : removes.entries()) {
-    if (forgotten_epoch(origin).empty()) marked.emplace_back(marked_name(origin, mark), ranges);
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.kind() != KeyKind::permanent) marked.emplace_back(RangeKey::permanent(key, mark), ranges);
   }
   removes.add(RangeSet(std::move(marked)));
 }
 
 bool add_forgotten(const RangeSet& removes, RangeSet& forgotten) {
-  bool any = false;
-  for (const auto& [name, ranges] : removes.entries()) {
-    if (forgotten_epoch(name).empty()) continue;
-    any = true;
-    for (const NumberRange& range : ranges)
-      forgotten.add(name, range);
-  }
-  return any;
+  const RangeSet permanent = of_kind(removes, KeyKind::permanent);
+  forgotten.add(permanent);
+  return !permanent.empty();
 }
 
-bool is_marked(const RangeSet& forgotten, std::string_view origin, Seq seq, std::string_view mark) {
-  return forgotten.has(marked_name(origin, mark), seq);
+bool is_marked(const RangeSet& forgotten, std::string_view origin, Seq seq, Mark mark) {
+  return forgotten.has(RangeKey::permanent(origin, mark), seq);
 }
 
 bool has_unnamed(const RangeSet& removes) {
-  if (!removes_for_good(removes)) return false;
-  RangeSet::Entries marked;
-  RangeSet::Entries named;
-  for (const auto& [name, ranges] : removes.entries()) {
-    const RemovalKey key = key_of(name);
-    if (key.kind == RemovalKey::Kind::permanent) marked.emplace_back(key.epoch, ranges);
-    if (key.kind == RemovalKey::Kind::origin) named.emplace_back(key.epoch, ranges);
-  }
-  return !RangeSet(std::move(marked)).without(RangeSet(std::move(named))).empty();
+  return removes_for_good(removes) &&
+         !by_epoch(removes, KeyKind::permanent).without(by_epoch(removes, KeyKind::origin)).empty();
 }
 
 void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed) {
   // The removal must fit into a message. It causes the next compaction, which finds the others.
   std::size_t left = 1000;
   for (const auto& [origin, last] : upto.seqs()) {
-    for (const std::string_view mark : {kExpunged, kOutdated}) {
-      const std::string name = marked_name(origin, mark);
-      for (const NumberRange& range : without(forgotten.of(name), removed.of(origin), last)) {
+    for (const Mark mark : {kExpunged, kOutdated}) {
+      const RangeKey name = RangeKey::permanent(origin, mark);
+      const RangeSet rest = RangeSet({{origin, forgotten.of(name)}}).without(removed);
+      for (const NumberRange& range : split_ranges(rest.of(origin), last).first) {
         if (left-- == 0) return;
         unnamed.add(origin, range);
         unnamed.add(name, range);

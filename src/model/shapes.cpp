@@ -19,8 +19,8 @@ std::pair<std::string, std::uint64_t> finishing_mark(std::string_view shape) {
   const char* const end = std::from_chars(name.data(), name.data() + name.size(), op).ptr;
   const std::string_view rest = name.substr(static_cast<std::size_t>(end - name.data()));
   if (op == 0 || op > kNumberMax || name.front() == '0' || rest.empty() || rest.front() != '-')
-    return {std::string(name).append(kFinished), 1};
-  return {std::string("0").append(rest).append(kFinished), op};
+    return {RangeKey::finished(name), 1};
+  return {RangeKey::finished(std::string("0").append(rest)), op};
 }
 
 std::string shape_of_mark(std::string_view mark, std::uint64_t number) {
@@ -30,14 +30,6 @@ std::string shape_of_mark(std::string_view mark, std::uint64_t number) {
 }
 
 }  // namespace
-
-RangeSet finished_in(const RangeSet& removes) {
-  RangeSet::Entries finished;
-  for (const auto& entry : removes.entries()) {
-    if (key_of(entry.first).kind == RemovalKey::Kind::finished) finished.push_back(entry);
-  }
-  return RangeSet(std::move(finished));
-}
 
 bool is_finished(const RangeSet& removes, std::string_view shape) {
   const auto [name, number] = finishing_mark(shape);
@@ -53,8 +45,7 @@ std::shared_ptr<const RangeSet> with_added(std::string_view data, const RangeSet
 std::vector<std::pair<Origin, Seq>> strokes_in(const RangeSet& removes, std::size_t count_max) {
   std::vector<std::pair<Origin, Seq>> strokes;
   for (const auto& [name, ranges] : removes.entries()) {
-    const auto target = target_of(name);
-    if (!target || target->kind != RemovalKey::Kind::origin) continue;
+    if (name.kind() != KeyKind::origin || !name.lists_strokes()) continue;
     for (const NumberRange& range : ranges) {
       if (range.last - range.first >= count_max - strokes.size()) return {};
       for (Seq seq = range.first; seq <= range.last; ++seq)
@@ -99,12 +90,11 @@ RangeSet ShapeIndex::finished_by(const RangeSet& removal, const RangeSet& remove
     by_shape_.emplace(version.shape, indexed_);
   }
   std::map<Shape, std::vector<const Version*>> touched;
-  for (const auto& [name, ranges] : removal.entries()) {
-    const RemovalKey key = key_of(name);
-    if (key.kind != RemovalKey::Kind::permanent || key.mark != kExpunged) continue;
+  for (const auto& [key, ranges] : removal.entries()) {
+    if (key.kind() != KeyKind::permanent || key.mark() != kExpunged) continue;
     for (const NumberRange& range : ranges) {
-      const auto end = by_place_.upper_bound({key.epoch, range.last});
-      for (auto next = by_place_.lower_bound({key.epoch, range.first}); next != end; ++next)
+      const auto end = by_place_.upper_bound({key.epoch(), range.last});
+      for (auto next = by_place_.lower_bound({key.epoch(), range.first}); next != end; ++next)
         touched.try_emplace(versions_[next->second].shape);
     }
   }

@@ -1,7 +1,7 @@
 // The rule: a permanent removal of a shape's current version ends all its versions, also those that are stored later.
 //
 // A gap does not tell of which shape its stroke was a version. So the node that accepts such a removal adds the shape to it, under a
-// name that gaps keep (see removal_marks.h for such names):
+// name that gaps keep (see inkmesh/range_key.h for such names):
 //
 //   NAME~finished       with the number 1: the shape NAME~replaced
 //   0-HASH~finished     with the number OP: the shape OP-HASH~replaced, so that one client's strokes take few ranges
@@ -25,8 +25,6 @@
 
 namespace inkmesh::core {
 
-/// The `NAME~finished` entries of `removes`.
-RangeSet finished_in(const RangeSet& removes);
 /// True if `removes` finishes the shape with this `NAME~replaced`.
 bool is_finished(const RangeSet& removes, std::string_view shape);
 

@@ -1,9 +1,7 @@
 #include "model/unproven_removals.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
-#include <system_error>
 
 #include "model/removal_marks.h"
 
@@ -14,36 +12,12 @@ constexpr std::size_t kOpenRangesMax = 256;
 /// Twice the most by which a node takes a peer's clock to be ahead. Equals UNPROVEN_LEAD_US in web/packages/client/drawing.js.
 constexpr TimeUs kUnprovenLeadUs = 120'000'000;
 
-std::optional<std::uint64_t> decimal_of(std::string_view digits) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  return error == std::errc() && end == digits.data() + digits.size() ? std::optional(number) : std::nullopt;
-}
-
-/// Nothing for all other names.
-std::optional<RemovalTarget> unproven_target(std::string_view name) {
-  const RemovalKey key = key_of(name);
-  return key.kind == RemovalKey::Kind::unproven ? std::optional(key) : std::nullopt;
-}
-
 }  // namespace
 
-std::optional<RemovalTarget> target_of(std::string_view name) {
-  const RemovalKey key = key_of(name);
-  return can_be_epoch(key.epoch) ? std::optional(key) : std::nullopt;
-}
-
-std::string unproven_name(const RemovalTarget& target, TimeUs latest) {
-  std::string name = std::string(target.epoch) + '-' + std::to_string(latest);
-  if (!target.mark.empty()) name += target.mark[1];
-  return name.append(kUnproven);
-}
-
-TimeUs latest_unproven(const RangeSet& removes, std::optional<std::string_view> mark) {
+TimeUs latest_unproven(const RangeSet& removes, std::optional<Mark> mark) {
   TimeUs latest = 0;
-  for (const auto& [name, ranges] : removes.entries()) {
-    const auto target = unproven_target(name);
-    if (target && target->mark == mark.value_or(target->mark)) latest = std::max(latest, *target->latest);
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.mark() == mark.value_or(key.mark())) latest = std::max(latest, key.latest().value_or(0));
   }
   return latest;
 }
@@ -51,22 +25,17 @@ TimeUs latest_unproven(const RangeSet& removes, std::optional<std::string_view> 
 std::shared_ptr<const RangeSet> credible_removes(const Stroke& stroke) {
   const TimeUs latest_max = stroke.ts + kUnprovenLeadUs;
   if (stroke.removes == nullptr || latest_unproven(*stroke.removes) <= latest_max) return stroke.removes;
-  RangeSet::Entries credible;
-  for (const auto& entry : stroke.removes->entries()) {
-    const auto target = unproven_target(entry.first);
-    if (!target || *target->latest <= latest_max) credible.push_back(entry);
-  }
-  return std::make_shared<const RangeSet>(std::move(credible));
+  return std::make_shared<const RangeSet>(
+      stroke.removes->only([latest_max](const RangeKey& key) { return key.latest().value_or(0) <= latest_max; }));
 }
 
 void add_original_hash(RangeSet& removes, std::uint64_t hash) {
-  if (!original_hash(removes)) removes.add(std::to_string(hash).append(kOriginal), {1, 1});
+  if (!original_hash(removes)) removes.add(RangeKey::original(hash), {1, 1});
 }
 
 std::optional<std::uint64_t> original_hash(const RangeSet& removes) {
-  for (const auto& [name, ranges] : removes.entries()) {
-    if (key_of(name).kind != RemovalKey::Kind::original) continue;
-    if (const auto hash = decimal_of(node_of(name))) return hash;
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.hash()) return key.hash();
   }
   return std::nullopt;
 }
@@ -81,16 +50,16 @@ std::pair<RangeSet::Ranges, RangeSet::Ranges> split_ranges(const RangeSet::Range
 }
 
 void OpenRanges::add(const RangeSet& removes) {
-  for (const auto& [name, ranges] : removes.entries()) {
-    if (const auto target = unproven_target(name)) add(*target, ranges);
+  for (const auto& [key, ranges] : removes.entries()) {
+    if (key.latest()) add(key, ranges);
   }
 }
 
-void OpenRanges::add(const RemovalTarget& target, const RangeSet::Ranges& ranges) {
-  const TimeUs latest = target.latest.value_or(0);
+void OpenRanges::add(const RangeKey& key, const RangeSet::Ranges& ranges) {
+  const TimeUs latest = key.latest().value_or(0);
   for (const NumberRange& seqs : ranges) {
     until_ = std::max(until_, latest);
-    if (ranges_.size() < kOpenRangesMax) ranges_.push_back({Epoch(target.epoch), latest, seqs});
+    if (ranges_.size() < kOpenRangesMax) ranges_.push_back({Epoch(key.epoch()), latest, seqs});
   }
 }
 
@@ -111,24 +80,24 @@ void UnprovenFinder::add(const Stroke& entry) {
 UnprovenFinder::Found UnprovenFinder::finish(const RangeSet& removed) {
   Found found;
   if (latest_unproven(removed) == 0) return found;
-  std::map<std::string_view, const Origin*> by_epoch;
+  std::map<std::string_view, const Origin*> origin_of;
   for (auto& [origin, of_origin] : origins_) {
-    by_epoch.emplace(epoch_of(origin), &origin);
+    origin_of.emplace(epoch_of(origin), &origin);
     std::sort(of_origin.strokes.begin(), of_origin.strokes.end());
   }
   RangeSet::Entries named;
-  for (const auto& [name, ranges] : removed.entries()) {
-    const auto target = unproven_target(name);
-    if (!target) continue;
-    const auto origin = by_epoch.find(target->epoch);
+  for (const auto& [key, ranges] : removed.entries()) {
+    const std::optional<TimeUs> latest = key.latest();
+    if (!latest) continue;
+    const auto origin = origin_of.find(key.epoch());
     const OfOrigin none;
-    const auto& [strokes, last] = origin == by_epoch.end() ? none : origins_.at(*origin->second);
-    if (last.first <= *target->latest) found.open.add(*target, split_ranges(ranges, last.second).second);
-    const auto later = std::upper_bound(strokes.begin(), strokes.end(), Position(*target->latest, kNumberMax));
+    const auto& [strokes, last] = origin == origin_of.end() ? none : origins_.at(*origin->second);
+    if (last.first <= *latest) found.open.add(key, split_ranges(ranges, last.second).second);
+    const auto later = std::upper_bound(strokes.begin(), strokes.end(), Position(*latest, kNumberMax));
     if (later == strokes.begin()) continue;
     const RangeSet::Ranges in_time = split_ranges(ranges, std::prev(later)->second).first;
     named.emplace_back(*origin->second, in_time);
-    if (!target->mark.empty()) named.emplace_back(marked_name(*origin->second, target->mark), in_time);
+    if (key.mark() != Mark::none) named.emplace_back(RangeKey::permanent(key.epoch(), key.mark()), in_time);
   }
   found.removes = RangeSet(std::move(named)).without(removed);
   return found;

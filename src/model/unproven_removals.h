@@ -1,6 +1,6 @@
 // Removals of strokes that no reachable node has. A client may have seen those strokes at a node that is now cut off, or it may be
 // guessing numbers that nobody has used yet. The node that accepts the removal cannot tell, so it stores such ranges under a name that
-// removes nothing by itself (see removal_marks.h for such names):
+// removes nothing by itself (see inkmesh/range_key.h for such names):
 //
 //   EPOCH-TS~unproven     remove these strokes of that process, but only those with a time up to TS
 //   EPOCH-TSe~unproven    the same for EPOCH~expunged
@@ -25,16 +25,8 @@
 
 namespace inkmesh::core {
 
-/// A key that lists strokes of a process.
-using RemovalTarget = RemovalKey;
-
-/// Nothing if no process can have the name's epoch, as with `NAME~replaced`.
-std::optional<RemovalTarget> target_of(std::string_view name);
-/// The name that lists the target's strokes as unproven, up to that time.
-std::string unproven_name(const RemovalTarget& target, TimeUs latest);
-
 /// The highest time of its unproven names; 0: it has none. `mark`: only of those with this one.
-TimeUs latest_unproven(const RangeSet& removes, std::optional<std::string_view> mark = std::nullopt);
+TimeUs latest_unproven(const RangeSet& removes, std::optional<Mark> mark = std::nullopt);
 
 /// The stroke's `removes` without unproven names whose time lies too far after its own. No node writes those, but strokes from before 1.0.0 can have them
 /// from a client. Null if the stroke removes nothing.
@@ -52,8 +44,8 @@ class OpenRanges {
  public:
   /// Adds all unproven ranges of a removal.
   void add(const RangeSet& removes);
-  /// `target`: of an unproven name.
-  void add(const RemovalTarget& target, const RangeSet::Ranges& ranges);
+  /// `key`: an unproven one.
+  void add(const RangeKey& key, const RangeSet::Ranges& ranges);
 
   /// Later strokes are in none of them; 0: there are none.
   TimeUs until() const {

@@ -29,9 +29,9 @@ void cut_to_bytes(std::size_t limit_bytes, ReadDone& done) {
 StrokePtr marked_gap(const StrokePtr& stroke, const RangeSet& forgotten, std::uint64_t hash_before) {
   const NumberRange own{stroke->seq, stroke->seq};
   Stroke gap = *compacted({stroke}, RangeSet({{stroke->origin, {own}}}), hash_before).front();
-  const std::string_view mark = is_marked(forgotten, stroke->origin, stroke->seq, kExpunged) ? kExpunged : kOutdated;
+  const Mark mark = is_marked(forgotten, stroke->origin, stroke->seq, kExpunged) ? kExpunged : kOutdated;
   RangeSet removes = gap.removes == nullptr ? RangeSet() : *gap.removes;
-  removes.add(std::string(epoch_of(stroke->origin)).append(mark), own);
+  removes.add(RangeKey::permanent(stroke->origin, mark), own);
   gap.removes = std::make_shared<const RangeSet>(std::move(removes));
   return std::make_shared<const Stroke>(std::move(gap));
 }

@@ -3,27 +3,16 @@
 #include <algorithm>
 
 #include "inkmesh/problem_codes.h"
-#include "model/removal_marks.h"
-#include "model/unproven_removals.h"
 
 namespace inkmesh::server {
-namespace {
-
-bool is_permanent(const RangeSet& removes) {
-  return std::any_of(removes.entries().begin(), removes.entries().end(), [](const auto& entry) {
-    const auto target = core::target_of(entry.first);
-    return !core::forgotten_epoch(entry.first).empty() || (target && !target->mark.empty());
-  });
-}
-
-}  // namespace
 
 bool apply_access(Publish& publish, const access::Access& access) {
   const bool is_admin = access.may(Right::admin, publish.channel);
   publish.lacks_admin = !is_admin;
   // Otherwise a guest's removals could take the room that the owner needs to remove them.
   if (publish.data.empty() && is_admin) publish.allowance = Allowance::unlimited;
-  if (publish.removes == nullptr || !is_permanent(*publish.removes)) return true;
+  const auto is_permanent = [](const RangeKey& key) { return key.mark() != RangeKey::Mark::none; };
+  if (publish.removes == nullptr || !publish.removes->has_key(is_permanent)) return true;
   publish.caller = access.caller();
   return is_admin;
 }

@@ -8,7 +8,6 @@
 #include "base/json_writer.h"
 #include "inkmesh/problem_codes.h"
 #include "model/feed.h"
-#include "model/removal_marks.h"
 #include "wire/client_codec.h"
 #include "wire/readable.h"
 
@@ -350,12 +349,8 @@ void append(std::string& out, const HistoryPage& page) {
 
 void append_removed(std::string& out, const Stroke& entry) {
   // The entry may be an erased version, and `HASH~original` would let a viewer test guesses of its data.
-  RangeSet::Entries told;
-  for (const auto& name : entry.removes->entries()) {
-    if (core::key_of(name.first).kind != core::RemovalKey::Kind::original) told.push_back(name);
-  }
   put(out, R"({"type":"removed")");
-  put_removes(out, RangeSet(std::move(told)));
+  put_removes(out, entry.removes->only([](const RangeKey& key) { return key.kind() != RangeKey::Kind::original; }));
   put(out, "}");
 }
 

@@ -9,8 +9,6 @@
 #include <utility>
 
 #include "base/json_scanner.h"
-#include "base/text.h"
-#include "model/removal_marks.h"
 #include "model/timestamp_unit.h"
 #include "wire/client_codec.h"
 #include "wire/json_fields.h"
@@ -105,7 +103,8 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
     if (label_in(name) != 0 && scanner.value(slice)) continue;
     auto& [origin, ranges] = entries.emplace_back(std::move(name), RangeSet::Ranges());
     if (!valid_origin(origin)) return "removes names an origin that no node has: " + std::string(key);
-    if (ends_with(origin, core::kFinished)) return "removes has a key that only nodes write: " + std::string(key);
+    if (origin.kind() == RangeKey::Kind::finished)
+      return "removes has a key that only nodes write: " + std::string(key);
     if (!scanner.value(slice) || !scan_ranges(slice.text, ranges)) return std::string(expected);
   }
   if (scanner.fault() != nullptr || !scanner.end()) return std::string(expected);

@@ -90,32 +90,29 @@ RangeSet Liar::false_removes(const Channel& channel) {
   for (std::uint64_t left = random_.between(1, 2); left > 0; --left) {
     const SimNode& node = any_node();
     const Origin origin = node.origin();
-    const Epoch epoch(core::epoch_of(origin));
+    const Epoch epoch(epoch_of(origin));
     const Seq head = node.store().head(channel, origin);
     // Some ranges also list the last strokes that exist, which is the liar's right.
     const NumberRange range{random_.chance(200) ? std::max<Seq>(head, 3) - 2 : head + 1, false_number(node, channel)};
-    const std::string_view mark = random_.pick(std::vector{core::kExpunged, core::kOutdated});
+    const core::Mark mark = random_.pick(std::vector{core::kExpunged, core::kOutdated});
     switch (random_.below(8)) {
       case 0:
         removes.add(make_origin(any_node().id(), epoch), range);
         removes.add(make_origin("nobody", epoch), range);
         break;
       case 1:
-        removes.add(core::marked_name(origin, mark), range);
+        removes.add(RangeKey::permanent(origin, mark), range);
         break;
       case 2:
-        removes.add(core::unproven_name(
-                        {core::RemovalKey::Kind::unproven, epoch, random_.chance(500) ? mark : std::string_view(), {}},
-                        kNumberMax),
-                    range);
+        removes.add(RangeKey::unproven(epoch, random_.chance(500) ? mark : core::Mark::none, kNumberMax), range);
         core::add_original_hash(removes, random_.next());
         break;
       case 3:
         removes.add(make_origin(node.id(), epoch_from_bits(random_.next())), range);
-        removes.add(epoch_from_bits(random_.next()).append(mark), range);
+        removes.add(RangeKey::permanent(epoch_from_bits(random_.next()), mark), range);
         break;
       case 4:
-        removes.add(core::marked_name(origin, mark), range);
+        removes.add(RangeKey::permanent(origin, mark), range);
         [[fallthrough]];
       default:
         removes.add(origin, range);

@@ -81,7 +81,7 @@ void OrphanWatch::check_data(const NodeId& node, const Strokes& strokes, SimUs n
       if (is_from_peers_history(*copy)) continue;
       const Cursor heads = committed(copy->channel, now);
       if (reaches(heads, *other) &&
-          is_listed(*record, heads, core::marked_name(other->origin, core::kExpunged), other->seq))
+          is_listed(*record, heads, RangeKey::permanent(other->origin, core::kExpunged), other->seq))
         checker_.violation(copy->channel,
                            node + " serves " + place_text(*copy) + ", a copy of the expunged " + place_text(*other));
     }
@@ -100,8 +100,8 @@ void OrphanWatch::check_complete(const NodeId& node, const Channel& channel, con
     // A gap can arrive before the removal that explains it.
     if (disk_.intact(channel, copy->origin, copy->seq)->gap != nullptr) continue;
     // A mark alone withholds the copy, too.
-    const auto is_marked = [&, &copy = copy](std::string_view mark) {
-      return is_listed(*record, cursor, core::marked_name(copy->origin, mark), copy->seq);
+    const auto is_marked = [&, &copy = copy](core::Mark mark) {
+      return is_listed(*record, cursor, RangeKey::permanent(copy->origin, mark), copy->seq);
     };
     if (is_marked(core::kExpunged) || is_marked(core::kOutdated)) continue;
     if (is_listed(*record, checked, other->origin, other->seq) && !is_listed(*record, cursor, copy->origin, copy->seq))

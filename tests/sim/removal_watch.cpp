@@ -25,14 +25,13 @@ std::string position_of(const Stroke& stroke) {
 template <typename Visit>
 void for_each_listed(const Checker::ChannelRecord& record, const RangeSet& removes, const Visit& visit) {
   for (const auto& [name, ranges] : removes.entries()) {
-    const auto target = core::target_of(name);
     for (const auto& [origin, strokes] : record.strokes) {
-      if (!target || core::epoch_of(origin) != target->epoch) continue;
-      if (target->mark.empty() && !target->latest && name != origin) continue;
+      if (!name.lists_strokes() || epoch_of(origin) != name.epoch()) continue;
+      if (name.mark() == core::Mark::none && !name.latest() && name != origin) continue;
       for (const NumberRange& range : ranges) {
         for (Seq seq = range.first; seq <= std::min<Seq>(range.last, strokes.size()); ++seq) {
           const StrokePtr& stroke = strokes[seq - 1];
-          if (stroke != nullptr && !stroke->data.empty()) visit(*stroke, *target);
+          if (stroke != nullptr && !stroke->data.empty()) visit(*stroke, name);
         }
       }
     }
@@ -48,9 +47,9 @@ void add_finished_ops(const Checker::ChannelRecord& record, std::set<std::pair<C
   std::set<std::string> shapes;
   for (const StrokePtr& removal : record.removals) {
     if (!has_op(*removal) || !removal->data.empty()) continue;
-    for_each_listed(record, *removal->removes, [&](const Stroke& stroke, const core::RemovalTarget& target) {
+    for_each_listed(record, *removal->removes, [&](const Stroke& stroke, const RangeKey& target) {
       const std::string shape = core::shape_of(stroke);
-      if (target.mark == core::kExpunged && core::is_finished(record.removed, shape)) shapes.insert(shape);
+      if (target.mark() == core::kExpunged && core::is_finished(record.removed, shape)) shapes.insert(shape);
     });
   }
   for (const auto& [op, copies] : record.copies) {
@@ -116,10 +115,10 @@ bool RemovalWatch::has_true_clocks() const {
 
 std::set<std::pair<ClientName, Op>> RemovalWatch::check_reach(const Record& record, const Stroke& removal) const {
   std::set<std::pair<ClientName, Op>> ops;
-  for_each_listed(record, *removal.removes, [&](const Stroke& stroke, const core::RemovalTarget& target) {
+  for_each_listed(record, *removal.removes, [&](const Stroke& stroke, const RangeKey& target) {
     const bool is_later = numbered_at(stroke) > numbered_at(removal);
-    const bool is_reached = !target.latest || stroke.ts <= *target.latest;
-    if (is_later && is_reached && (!target.latest || has_true_clocks())) {
+    const bool is_reached = !target.latest() || stroke.ts <= target.latest();
+    if (is_later && is_reached && (!target.latest() || has_true_clocks())) {
       world_.checker().violation(stroke.channel,
                                  position_of(removal) + " removes " + position_of(stroke) + ", which was drawn later");
     }
@@ -132,11 +131,12 @@ void RemovalWatch::check_nothing_is_left(const Record& record, const Stroke& rem
   const Options& options = world_.options();
   const Cursor stored = world_.checker().stored(removal.channel);
   if (removal.client == kLiar || removal.seq > stored.at(removal.origin)) return;
-  const auto check = [&](const Stroke& stroke, const core::RemovalTarget& target) {
+  const auto check = [&](const Stroke& stroke, const RangeKey& target) {
     const bool is_clearly_earlier = has_true_clocks() && options.pause_every_us == 0 &&
                                     numbered_at(stroke) + kHeartbeatDelayUs < numbered_at(removal);
-    const bool is_gone =
-        target.mark.empty() ? is_erased(record, stroke) : core::is_forgotten(record.removed, stroke.origin, stroke.seq);
+    const bool is_gone = target.mark() == core::Mark::none
+                             ? is_erased(record, stroke)
+                             : core::is_forgotten(record.removed, stroke.origin, stroke.seq);
     const bool exists = stroke.seq <= stored.at(stroke.origin) && record.lost.count({stroke.origin, stroke.seq}) == 0;
     if (exists && is_clearly_earlier && !is_gone)
       world_.checker().violation(stroke.channel, position_of(removal) + " has not removed " + position_of(stroke));
@@ -147,9 +147,9 @@ void RemovalWatch::check_nothing_is_left(const Record& record, const Stroke& rem
 /// A store gives up the history of a drawing with too many marks, so guesses must not count.
 void RemovalWatch::check_marks(const Channel& channel, const Record& record) const {
   for (const auto& [name, ranges] : record.removed.entries()) {
-    const std::string_view epoch = core::forgotten_epoch(name);
+    const std::string_view epoch = name.kind() == core::KeyKind::permanent ? name.epoch() : std::string_view();
     const auto has_them = [epoch, last = ranges.back().last](const auto& log) {
-      return core::epoch_of(log.first) == epoch && log.second.size() >= last;
+      return epoch_of(log.first) == epoch && log.second.size() >= last;
     };
     if (!epoch.empty() && std::none_of(record.strokes.begin(), record.strokes.end(), has_them))
       world_.checker().violation(channel, name + " lists strokes that nobody has drawn");

@@ -24,10 +24,8 @@ std::string text_of(const RangeSet& ranges) {
   std::string text;
   for (const auto& [name, of_name] : ranges.entries()) {
     // Without hashes and times, which any change of the simulator shifts.
-    if (core::original_hash(RangeSet({{name, of_name}}))) continue;
-    const auto target = core::target_of(name);
-    const bool is_unproven = target && target->latest;
-    const std::string shown = is_unproven ? std::string(target->epoch).append(kUnprovenSuffix) : name;
+    if (name.hash()) continue;
+    const std::string shown = name.latest() ? std::string(name.epoch()).append(kUnprovenSuffix) : std::string(name);
     for (const NumberRange& range : of_name)
       text += " " + shown + ":" + text_of(range.first, range.last);
   }
@@ -54,8 +52,9 @@ void Scenario::name_origins() {
     if (node.up() && names_.count(node.origin()) == 0) {
       const std::string name = node.id() + "#" + std::to_string(++starts_[index]);
       names_[node.origin()] = name;
-      for (const std::string_view mark : {core::kExpunged, core::kOutdated, kUnprovenSuffix})
-        names_[std::string(core::epoch_of(node.origin())).append(mark)] = std::string(name).append(mark);
+      for (const std::string_view mark :
+           {std::string_view("~expunged"), std::string_view("~outdated"), kUnprovenSuffix})
+        names_[std::string(epoch_of(node.origin())).append(mark)] = std::string(name).append(mark);
     }
   }
 }

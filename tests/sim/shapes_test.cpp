@@ -270,7 +270,7 @@ TEST(ContinuingShapes, OutliveARemovalThatSaysSo) {
   Card card;
   RangeSet junk = number_of(card.move(card.bob));
   core::add_marked(junk, core::kExpunged);
-  junk.add(core::kShapesContinue, {1, 1});
+  junk.add(RangeKey::shapes_continue(), {1, 1});
   card.erase(junk);
   card.expect(1, 1);
 }

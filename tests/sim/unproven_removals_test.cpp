@@ -97,9 +97,9 @@ TEST(UnprovenRemovals, NumbersThatNobodyHasUsedAreLeftOut) {
 
 TEST(UnprovenRemovals, NeitherAMarkAloneNorAFalseNodeNorAnOwnTimeReachesLaterStrokes) {
   Lesson lesson;
-  const Epoch epoch(core::epoch_of(lesson.origin));
+  const Epoch epoch(epoch_of(lesson.origin));
   for (const std::string& name : {epoch + "~expunged", epoch + "~outdated", "ws3~" + epoch, "nobody~" + epoch,
-                                  core::unproven_name({core::RemovalKey::Kind::unproven, epoch}, kNumberMax)})
+                                  std::string(RangeKey::unproven(epoch, core::Mark::none, kNumberMax))})
     lesson.erase(1, RangeSet({{name, {{1, 1000}}}}));
   lesson.draw(2);
   lesson.expect_everywhere({1, 2}, {1, 2});
@@ -264,7 +264,7 @@ TEST(UnprovenRemovals, OnlyRealStrokesAreMarkedAsPermanentlyRemoved) {
   lesson.erase(1, removes);
   RangeSet forgotten;
   core::add_forgotten(lesson.world.checker().channels().at(kDrawing).removed, forgotten);
-  EXPECT_EQ(forgotten, RangeSet({{core::marked_name(lesson.origin, core::kExpunged), {{1, 1}}}}));
+  EXPECT_EQ(forgotten, RangeSet({{RangeKey::permanent(lesson.origin, core::kExpunged), {{1, 1}}}}));
 }
 
 }  // namespace

@@ -89,7 +89,7 @@ TEST(FullMap, TakesPermanentRemovalsFromTheMiddleOfAllRunsOfALogOrItsHistory) {
     RangeSet removes;
     for (Seq seq = 7; seq <= strokes; seq += 7) {
       removes.add(kA, {seq, seq});
-      removes.add("00000000" + std::string(core::kExpunged), {seq, seq});
+      removes.add("00000000~expunged", {seq, seq});
     }
     const std::uint64_t used_bytes = store->usage().used_bytes;
     remove(removes);

@@ -24,14 +24,6 @@ StrokesWanted::Item hole_of(const Channel& channel, const Origin& origin, Seq af
   return item;
 }
 
-/// The permanently removed strokes, whichever mark they have.
-RangeSet by_epoch(const RangeSet& forgotten) {
-  RangeSet::Entries entries;
-  for (const auto& [name, ranges] : forgotten.entries())
-    entries.emplace_back(core::forgotten_epoch(name), ranges);
-  return RangeSet(std::move(entries));
-}
-
 }  // namespace
 
 BackupUpkeep::BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::TableStore& store,
@@ -164,7 +156,7 @@ void BackupUpkeep::find_holes(const Channel& channel) {
   for (bool more = true; more;) {
     const ReadDone done = store_.read(read);
     more = done.more;
-    const RangeSet forgotten = by_epoch(done.forgotten);
+    const RangeSet forgotten = core::by_epoch(done.forgotten, core::KeyKind::permanent);
     for (const StrokePtr& stroke : done.strokes) {
       if (stroke->gap != nullptr) add_holes(*stroke, read.after.at(stroke->origin), forgotten);
       read.after.set(stroke->origin, stroke->seq);
@@ -179,7 +171,7 @@ void BackupUpkeep::add_holes(const Stroke& gap, Seq after, const RangeSet& forgo
     if (last > after) holes_.push_back(hole_of(gap.channel, gap.origin, after, last));
   };
   for (const auto& [epoch, ranges] : forgotten.entries()) {
-    if (epoch != core::epoch_of(gap.origin)) continue;
+    if (epoch != epoch_of(gap.origin)) continue;
     auto range = std::partition_point(ranges.begin(), ranges.end(),
                                       [after](const NumberRange& one) { return one.last <= after; });
     for (; range != ranges.end() && range->first <= gap.seq; ++range) {

@@ -26,19 +26,19 @@ TimeUs earliest_time(const Stroke& entry) {
 
 /// Notes the unproven ranges of a committed removal. A search is needed only if they may list strokes that the node has.
 void note_unproven(ChannelLog& log, const RangeSet& removes) {
-  std::map<std::string_view, std::pair<Seq, TimeUs>> by_epoch;  // the first number, and the latest time
-  for (const auto& [name, ranges] : removes.entries()) {
-    const auto target = target_of(name);
-    if (!target || !target->latest) continue;
-    auto& [first, latest] = by_epoch.try_emplace(target->epoch, kNumberMax, 0).first->second;
+  std::map<std::string_view, std::pair<Seq, TimeUs>> of_epoch;  // the first number, and the latest time
+  for (const auto& [key, ranges] : removes.entries()) {
+    const std::optional<TimeUs> until = key.latest();
+    if (!until) continue;
+    auto& [first, latest] = of_epoch.try_emplace(key.epoch(), kNumberMax, 0).first->second;
     first = std::min(first, ranges.front().first);
-    latest = std::max(latest, *target->latest);
+    latest = std::max(latest, *until);
   }
-  if (by_epoch.empty()) return;
+  if (of_epoch.empty()) return;
   log.upkeep.has_duplicates = true;
   for (const auto& [origin, origin_log] : log.origins) {
-    const auto listed = by_epoch.find(epoch_of(origin));
-    if (listed == by_epoch.end() || listed->second.first > origin_log.committed()) continue;
+    const auto listed = of_epoch.find(epoch_of(origin));
+    if (listed == of_epoch.end() || listed->second.first > origin_log.committed()) continue;
     const StrokePtr first = origin_log.recent(listed->second.first);
     if (first == nullptr || earliest_time(*first) <= listed->second.second) log.suspect_view();
   }
@@ -48,7 +48,7 @@ void note_unproven(ChannelLog& log, const RangeSet& removes) {
 void note_shapes(ChannelLog& log, const Stroke& stroke) {
   ViewSearch& state = log.view.search;
   state.has_versions = state.has_versions || replacement_mark_of(stroke) != nullptr;
-  const bool finishes = stroke.removes != nullptr && !finished_in(*stroke.removes).empty();
+  const bool finishes = stroke.removes != nullptr && !of_kind(*stroke.removes, KeyKind::finished).empty();
   if (finishes) log.upkeep.has_duplicates = true;
   if ((finishes && state.has_versions) || log.view.permanent.is_of_finished_shape(stroke)) log.suspect_view();
 }

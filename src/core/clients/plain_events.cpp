@@ -10,10 +10,8 @@ namespace {
 
 /// False for the gap of a permanently removed stroke, which lists only itself.
 bool removes_others(const Stroke& entry) {
-  if (entry.removes == nullptr) return false;
-  const RangeSet::Entries& names = entry.removes->entries();
-  return std::any_of(names.begin(), names.end(),
-                     [](const auto& name) { return key_of(name.first).kind != RemovalKey::Kind::permanent; });
+  return entry.removes != nullptr &&
+         entry.removes->has_key([](const RangeKey& key) { return key.kind() != KeyKind::permanent; });
 }
 
 }  // namespace

@@ -222,8 +222,7 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
   const OriginLog* const own = log.find_own();
   for (const auto& [name, ranges] : removes.entries()) {
     if (ranges.back().last <= (own == nullptr ? 0 : own->appended())) continue;
-    const auto target = target_of(name);
-    if (target && target->epoch == epoch_of(logs_.own()))
+    if (name.epoch() == epoch_of(logs_.own()))
       return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
   }
   return std::nullopt;

@@ -11,12 +11,7 @@ namespace inkmesh::core {
 
 void PermanentRemovals::add(const ChannelLog& log, const RangeSet& removes) {
   constexpr std::size_t large_bytes = std::size_t{64} << 10;  // about 4,000 ranges
-  for (const auto& [name, ranges] : removes.entries()) {
-    const RemovalKey key = key_of(name);
-    if (key.kind != RemovalKey::Kind::permanent) continue;
-    for (const NumberRange& range : ranges)
-      by_epoch_.add(key.epoch, range);
-  }
+  by_epoch_.add(by_epoch(removes, KeyKind::permanent));
   if (by_epoch_.memory_bytes() > std::max(large_bytes, 2 * trimmed_bytes_)) trim(log);
 }
 
@@ -43,7 +38,7 @@ bool PermanentRemovals::has(const Stroke& stroke) const {
 }
 
 bool PermanentRemovals::add_finished(const RangeSet& removes) {
-  const RangeSet added = finished_in(removes).without(finished_);
+  const RangeSet added = of_kind(removes, KeyKind::finished).without(finished_);
   finished_.add(added);
   return !added.empty();
 }

@@ -27,26 +27,25 @@ Seq highest_head(const OriginLog& origin_log) {
 RemovalChecks::Doubts RemovalChecks::doubts_of(const ChannelLog& log, const RangeSet& removes,
                                                const std::vector<NodeIx>& answered) const {
   Doubts doubts;
-  std::unordered_map<std::string_view, const OriginLog*> by_epoch;
+  std::unordered_map<std::string_view, const OriginLog*> of_epoch;
   for (const auto& [name, ranges] : removes.entries()) {
     const OriginLog* const origin_log = log.find(name);
     if (origin_log != nullptr && ranges.back().last <= origin_log->appended()) continue;
-    const auto target = target_of(name);
     // Publisher checks this process's own strokes.
-    if (!target || target->epoch == epoch_of(logs_.own())) continue;
-    doubts.emplace(name, Doubt{*target, ranges.back().last, 0, peer_with(target->epoch)});
-    by_epoch.emplace(target->epoch, nullptr);
+    if (!name.lists_strokes() || name.epoch() == epoch_of(logs_.own())) continue;
+    doubts.emplace(name, Doubt{&name, ranges.back().last, 0, peer_with(name.epoch())});
+    of_epoch.emplace(name.epoch(), nullptr);
   }
   if (doubts.empty()) return doubts;
   for (const auto& [origin, origin_log] : log.origins) {
-    if (const auto named = by_epoch.find(epoch_of(origin)); named != by_epoch.end()) named->second = &origin_log;
+    if (const auto named = of_epoch.find(epoch_of(origin)); named != of_epoch.end()) named->second = &origin_log;
   }
   for (auto next = doubts.begin(); next != doubts.end();) {
     auto& [name, doubt] = *next;
-    if (const OriginLog* const origin_log = by_epoch.at(doubt.target.epoch)) {
+    if (const OriginLog* const origin_log = of_epoch.at(doubt.key->epoch())) {
       doubt.head = highest_head(*origin_log);
       doubt.node = cluster_.find(node_of(origin_log->origin()));
-    } else if (!doubt.node && epoch_of(name) == doubt.target.epoch && !log.view.has_no_history) {
+    } else if (!doubt.node && doubt.key->kind() == KeyKind::origin && !log.view.has_no_history) {
       // A false node id lists nothing, except without a history: nodes of 1.0.0 then go by the epoch alone.
       doubt.node = cluster_.find(node_of(name));
     }
@@ -58,7 +57,7 @@ RemovalChecks::Doubts RemovalChecks::doubts_of(const ChannelLog& log, const Rang
 /// An ended process adds no strokes, so any numbers may be listed. After a restore, clients know strokes that no node will ever have.
 bool RemovalChecks::has_ended(const Doubt& doubt, const std::vector<NodeIx>& answered) const {
   // The store keeps all marks of a drawing without a cap, so they must always list real strokes.
-  if (!doubt.node || !doubt.target.mark.empty() || peer_with(doubt.target.epoch)) return false;
+  if (!doubt.node || doubt.key->mark() != Mark::none || peer_with(doubt.key->epoch())) return false;
   // Only a new answer shows which process a peer is: it may have restarted a moment ago, with the epoch in question.
   return *doubt.node == cluster_.self() || contains(answered, *doubt.node);
 }
@@ -79,10 +78,9 @@ TimeUs RemovalChecks::time_of(std::string_view epoch) const {
 }
 
 bool RemovalChecks::has_false_name(const RangeSet& removes) const {
-  return std::any_of(removes.entries().begin(), removes.entries().end(), [this](const auto& entry) {
-    const auto target = target_of(entry.first);
-    if (!target) return !forgotten_epoch(entry.first).empty();
-    return target->latest && *target->latest > time_of(target->epoch);
+  return removes.has_key([this](const RangeKey& key) {
+    if (!key.lists_strokes()) return key.kind() == KeyKind::permanent;
+    return key.latest() && key.latest() > time_of(key.epoch());
   });
 }
 
@@ -172,17 +170,16 @@ RangeSet RemovalChecks::rewritten(const Check& check, const Doubts& doubts) cons
   const Publish& publish = *check.publish;
   RangeSet::Entries entries;
   for (const auto& [name, ranges] : publish.removes->entries()) {
-    const auto target = target_of(name);
-    if (!target) {
-      if (forgotten_epoch(name).empty()) entries.emplace_back(name, ranges);
+    if (!name.lists_strokes()) {
+      if (name.kind() != KeyKind::permanent) entries.emplace_back(name, ranges);
       continue;
     }
     const auto doubt = doubts.find(name);
     auto [known, beyond] = split_ranges(ranges, doubt == doubts.end() ? kNumberMax : doubt->second.head);
-    const std::string until_now =
-        unproven_name(*target, std::min(target->latest.value_or(kNumberMax), time_of(target->epoch)));
-    entries.emplace_back(target->latest ? until_now : name, std::move(known));
-    if (!knows_last_stroke(check, target->epoch)) entries.emplace_back(until_now, std::move(beyond));
+    const RangeKey until_now = RangeKey::unproven(name.epoch(), name.mark(),
+                                                  std::min(name.latest().value_or(kNumberMax), time_of(name.epoch())));
+    entries.emplace_back(name.latest() ? until_now : name, std::move(known));
+    if (!knows_last_stroke(check, name.epoch())) entries.emplace_back(until_now, std::move(beyond));
   }
   RangeSet removes(std::move(entries));
   add_original_hash(removes, data_hash(publish.data, publish.removes.get()));

@@ -50,7 +50,7 @@ class RemovalChecks : Basics {
   using Checks = std::map<std::uint64_t, Check>;
   /// A name under which a removal lists strokes that may not exist yet.
   struct Doubt {
-    RemovalTarget target;
+    const RangeKey* key = nullptr;
     Seq named = 0;               ///< the last number that it lists
     Seq head = 0;                ///< the last stroke of that process at this node or any peer
     std::optional<NodeIx> node;  ///< whose process it is, as far as known

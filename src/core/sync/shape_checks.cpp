@@ -68,7 +68,8 @@ bool ShapeChecks::inherit(ChannelLog& log, Publish& publish, Wait& wait) {
 }
 
 bool ShapeChecks::finish_shapes(ChannelLog& log, Publish& publish, Wait& wait) {
-  if (!removes_for_good(*publish.removes, kExpunged) || !publish.removes->of(kShapesContinue).empty()) return true;
+  if (!removes_for_good(*publish.removes, kExpunged) || !publish.removes->of(RangeKey::shapes_continue()).empty())
+    return true;
   // To a node that lacks a shape's current version, an old one looks current.
   if (!catch_up_.up_to_date(log) && !has_caught_up(log, wait)) return false;
   const Scan* const scan = scan_of(log);

@@ -78,7 +78,7 @@ std::optional<Event> ListCleaner::next(MonotonicMs now_ms) {
   }
   RangeSet removes = pass_.found;
   core::add_marked(removes, core::kExpunged);
-  removes.add(core::kShapesContinue, {1, 1});
+  removes.add(RangeKey::shapes_continue(), {1, 1});
   Publish removal{--conn_, 0, jobs_.front().list, client_, ++op_, {}};
   removal.removes = std::make_shared<const RangeSet>(std::move(removes));
   removal.allowance = Allowance::unlimited;

@@ -137,7 +137,8 @@ class Falsifier {
   }
   void walk(std::string_view field, RangeSet& set) {
     const RangeSet before = std::exchange(set, {});
-    for (auto [name, ranges] : before.entries()) {
+    for (const auto& [key, ranges] : before.entries()) {
+      std::string name = key;
       walk(field, name);
       for (auto [first, last] : ranges) {
         walk("seq", first);
