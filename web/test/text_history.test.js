@@ -296,3 +296,32 @@ test('a paused history records nothing but rescued words, and those only after t
   const contents = room.steps().map(({ content }) => content);
   assert.deepEqual(contents.slice(-2), ['words that only this page has', ' has']);
 });
+
+test('an erasure of the history drops the words that wait, but its repetition drops no later ones', () => {
+  const room = oldText();
+  room.open('Bob');
+  room.pass(20_000);
+  const listed = [[1, room.strokes.length]];
+  const removes = { 'ws1~a': listed, 'a~expunged': listed };
+  /** @param {ReturnType<TextRoom['open']>} page @param {string} words @param {object} more */
+  const isKept = (page, words, more) => {
+    page.log.pause();
+    page.edit(0, 0, words);
+    assert.ok(page.recorder.rescue());
+    page.edit(0, words.length, '');
+    room.store({ removes: { ...removes, ...more } });
+    room.pass(1_000);
+    page.log.resume();
+    room.pass(20_000);
+    return contents(room).some((content) => content.includes(words));
+  };
+  const ann = room.open('Ann');
+  room.pass(1_000);
+  assert.equal(isKept(ann, 'a password', {}), false);
+  assert.equal(isKept(ann, 'later words', { 'a~outdated': listed }), true);
+  const tom = room.open('Tom');
+  room.pass(1_000);
+  assert.equal(isKept(tom, 'words of a later page', { 'a~outdated': listed }), true);
+  const all = [[1, room.strokes.length]];
+  assert.equal(isKept(ann, 'another one', { 'ws1~a': all, 'a~expunged': all }), false);
+});

@@ -1,7 +1,7 @@
 // The live strokes of a text's history: the last keyframe, and the versions since. A keyframe removes the strokes before it, which nodes
 // then keep for `history_days`.
 import { Drawing } from '../../../packages/client/drawing.js';
-import { splitRemoves } from '../../../packages/client/number_ranges.js';
+import { NumberRanges, splitRemoves } from '../../../packages/client/number_ranges.js';
 import { removesOf } from '../../../packages/excalidraw/elements.js';
 import { Versions, encodeVersion, isOfHistory } from './text_versions.js';
 
@@ -33,6 +33,8 @@ export class VersionLog {
   #now;
   #drawing = new Drawing();
   #versions = new Versions();
+  /** The strokes that were removed permanently, by their marks. */
+  #expunged = new NumberRanges();
   #liveCount = 0;
   /** This page's last version, until a node has sent it back. @type {(Base & {op: number, ack?: any}) | undefined} */
   #own;
@@ -143,8 +145,9 @@ export class VersionLog {
   /** @param {import('../../../packages/history/timeline.js').Stroke[]} strokes */
   #take(strokes) {
     this.#drawing.add(strokes);
+    const isErasure = this.#noteExpunged(strokes);
     if (!this.isLive) return;
-    if (strokes.some(({ removes = {} }) => Object.keys(removes).some((name) => name.endsWith('~expunged')))) {
+    if (isErasure) {
       // What waits may have the very text that the owner is erasing.
       this.#cancelWaiting();
       this.#urgent = [];
@@ -152,6 +155,21 @@ export class VersionLog {
       this.resume();
     }
     this.#update(false);
+  }
+
+  /**
+   * Whether they remove further strokes permanently. A retry, a node's repetition or a gap can list the same ones again.
+   *
+   * @param {import('../../../packages/history/timeline.js').Stroke[]} strokes
+   */
+  #noteExpunged(strokes) {
+    const marks = strokes
+      .flatMap(({ removes = {} }) => Object.entries(removes))
+      .filter(([name]) => name.endsWith('~expunged'));
+    if (marks.length === 0) return false;
+    const before = JSON.stringify(this.#expunged.all);
+    for (const [name, ranges] of marks) this.#expunged.add({ [name]: ranges });
+    return JSON.stringify(this.#expunged.all) !== before;
   }
 
   /** @param {boolean} isReplay The strokes may be old. */
