@@ -108,7 +108,7 @@ export class InkmeshClient extends Emitter {
   }) {
     super();
     const { _owner: owner, _memory: memory = storage, _loaded: loaded, ...unknown } = /** @type {any} */ (internal);
-    checkOptions(unknown, CLIENT_OPTIONS);
+    checkOptions({ ...unknown, stay, fallback }, CLIENT_OPTIONS);
     /** This client's name on strokes, signals and presence. With access control, a node makes it longer. */
     this.client = checkName(client, 52);
     /** The most bytes of `data` as JSON. */
@@ -242,11 +242,11 @@ export class InkmeshClient extends Emitter {
    */
   publish(channel, data, options = {}) {
     checkOptions(options, 'removes replace');
-    const { removes, replace = true } = options;
+    const { removes, replace } = options;
     return this._publish(channel, {
       data,
       removes,
-      replace: (replace && data !== undefined && removes && true) || undefined,
+      replace: ((replace ?? true) && data !== undefined && removes && true) || undefined,
     });
   }
 

@@ -1,5 +1,5 @@
 // An option is understood or refused, as the fields of a request are. Errors never show a value, which may be a misplaced secret.
-// The script's size has a budget, so this checks only the values that a node of 1.0.0 would misread. Nodes refuse the others.
+// The script's size has a budget, so this checks only flags, and the values that a node of 1.0.0 would misread. Nodes refuse the others.
 
 /** The options of InkmeshClient. */
 export const CLIENT_OPTIONS =
@@ -25,13 +25,17 @@ export function checkOptionName(name, known) {
 }
 
 /**
- * Throws a TypeError for an unknown option, and for an impossible `last` or `since`.
+ * Throws a TypeError for an unknown option, for a flag such as `'false'`, and for an impossible `last` or `since`.
  *
  * @param {Record<string, any>} options
  * @param {string} known With a space between them.
  */
 export function checkOptions(options, known) {
-  for (const name in options) checkOptionName(name, known.split(' '));
+  for (const name in options) {
+    checkOptionName(name, known.split(' '));
+    if (/^(replace|removed|live|presence|stay|fallback)$/.test(name) && options[name] && +options[name] !== 1)
+      throw new TypeError(`${name} must be true or false`);
+  }
   const { last = 0, since = 0 } = options;
   if (last !== last >>> 0 || last > 1e4) throw new TypeError('last must be 0 to 10000');
   // These are the seconds and milliseconds of our time.
