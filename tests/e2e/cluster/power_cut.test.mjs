@@ -5,7 +5,6 @@ import { Application, arrived } from '../../../web/test/socketio/application.mjs
 import { BoardWindow, shape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
-import { saved } from '../support/pages.mjs';
 import { run, until } from '../support/process.mjs';
 import { ask, inSeconds, refuses } from '../support/revocations.mjs';
 import { requireTokens } from '../support/tokens.mjs';
@@ -35,14 +34,15 @@ const PAGES = {
   },
   async text(node, count) {
     const { page } = window;
+    const saved = () => page.locator('.mark', { hasText: count === 0 ? /^saved$/ : /^saved · parts may be missing$/ }).waitFor();
     await window.visit(`${node.http}/text?room=text#token=${token}`, { wait: false });
-    await saved(page);
+    await saved();
     await page.waitForFunction((wanted) => globalThis.inkmesh.editor.getText() === wanted, 'x'.repeat(count));
     await page.evaluate(() => void globalThis.inkmesh.editor.commands.insertContent('x'));
     const reader = openPage(LATEST[0], cluster.others(node)[0], 'text', { token });
     await until('another node has the edit', () => reader.doc.getXmlFragment('default').toString().includes('x'.repeat(count + 1)));
     leave(reader);
-    await saved(page);
+    await saved();
   },
 };
 

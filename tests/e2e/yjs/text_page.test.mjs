@@ -184,6 +184,8 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   };
   await mark(/^saved$/);
   await press('Kill', 'ws2', 'ws3');
+  const cleo = await TextWindow.open(0, 'opened meanwhile', 'Cleo');
+  await cleo.page.locator('.mark', { hasText: 'saved · parts may be missing' }).waitFor();
   await ann.editor.click();
   await ann.page.keyboard.insertText('alone');
   await mark(/changes? waiting/);
@@ -198,7 +200,8 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   await tab.page.locator('.mark', { hasText: /^saved$/ }).waitFor();
   const bob = await TextWindow.open(1, 'safe', 'Bob');
   await sameText([bob], /alone/);
-  await Promise.all([ann.close(), bob.close()]);
+  await cleo.page.locator('.mark', { hasText: /^saved$/ }).waitFor();
+  await Promise.all([ann.close(), bob.close(), cleo.close()]);
 });
 
 it('a copy that the browser opens late gives back unsaved edits and keeps new ones', async () => {

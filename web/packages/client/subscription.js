@@ -29,7 +29,7 @@ import { Emitter } from './emitter.js';
  *   - `live`({complete}): all stored strokes have arrived. `complete` is false if some may be missing; they follow.
  *   - `presence`(clients, {joined, left}): clients opened or closed the channel, or changed their name.
  *   - `signal`({client, user, data, key}): another client sent a signal.
- *   - `state`(): `state` or `complete` changed.
+ *   - `state`(): `state` changed.
  *   - `refused`({code, message}): the node refused to open the channel, or a new token does not allow it any more.
  *   - `frozen`(frozen): the drawing was frozen or unfrozen. For one that is frozen already, it comes before the first strokes.
  *   - `deleted`(): the channel was deleted for ever.

@@ -140,8 +140,18 @@ function showEditable() {
   $('formats').hidden = !isEditable;
 }
 frame.on('watching', showEditable);
+/** @type {import('../common/mark.js').PageState} */
+let saving;
+/** Yjs cannot say that parts may be missing, but the room's channel is stored on the same nodes. */
+function showState() {
+  const { state, complete } = channel.subscription;
+  frame.showState({ ...saving, isIncomplete: state === 'live' && !complete });
+}
+channel.subscription.on('state', showState);
+channel.subscription.on('live', showState);
 watchSaving(provider, { copy, isUnsaved, isGuest: credential.listed !== undefined, noteUnsaved }, (state) => {
-  frame.showState(state);
+  saving = state;
+  showState();
   $('discard').hidden = state.error === undefined;
   mayWrite = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
   showEditable();
