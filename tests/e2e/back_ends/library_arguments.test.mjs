@@ -127,6 +127,8 @@ const REFUSED = [
   [/timeout, nearest: timeout(_s|Ms)/, 'Client(url, timeout=5)', 'new Client(url, { timeout: 5 })'],
   [/until_idle, nearest: untilIdle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
   [/^options must/, undefined, 'new Client(url, secret)'],
+  [/JSON has no NaN/, undefined, "mesh.publish('a', [NaN, { n: NaN }])"],
+  [/JSON has no Set/, undefined, "mesh.publish('a', { tags: new Set([1]) })"],
   [/^ca must/, undefined, "new Client(url, { ca: 'ca.pem' })"],
 ];
 
@@ -152,8 +154,6 @@ const HONOURED = [
 const WARNED = [
   [/claim user_id: use sub/, "mesh.token(rooms=rights, user_id='u')", "mesh.token({ rooms: rights, user_id: 'u' })"],
   [/as local time/, "mesh.revoke(sub='u', until=2e9, before=datetime.now() - timedelta(hours=1))"],
-  [/JSON has no NaN/, undefined, "mesh.publish('a', [NaN, { n: NaN }])"],
-  [/JSON has no Set/, undefined, "mesh.publish('a', { tags: new Set([1]) })"],
 ];
 
 async function evaluate(test, language, calls) {

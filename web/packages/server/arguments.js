@@ -123,14 +123,16 @@ export function refuseSurplus(call, surplus) {
 }
 
 /**
- * JSON.stringify(), with a warning if content is lost.
+ * JSON.stringify(), but it throws a TypeError where that would lose content.
  *
  * @param {object} fields
  * @returns {string}
  */
 export const jsonOf = (fields) =>
   JSON.stringify(fields, (_, value) => {
-    if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`JSON has no ${value}, so it is sent as null`);
-    else if (losesContent(value)) warnOnce(`JSON has no ${classOf(value)}, so its content is not sent`);
+    if (typeof value === 'number' && !Number.isFinite(value))
+      throw new TypeError(`JSON has no ${value}: pass null or a finite number`);
+    if (losesContent(value))
+      throw new TypeError(`JSON has no ${classOf(value)}: pass an array, a plain object or a string`);
     return value;
   });
