@@ -96,7 +96,7 @@ after(async () => {
 /** Logs a new user in. `headers` are those that her browser sends. */
 function logIn(settings) {
   const id = `u${sessions.size}`;
-  const user = { id, name: 'Ann', team: 7, isLoggedIn: true, refusals: 0, headers: { cookie: `session=${id}`, origin: APP }, ...settings };
+  const user = { id, name: 'Ann', team: 7, isLoggedIn: true, refusals: 0, headers: { cookie: `session=${id}`, origin: new URL(draw).origin }, ...settings };
   sessions.set(user.headers.cookie, user);
   return user;
 }
@@ -465,7 +465,9 @@ it('each route needs the cookie and a page of the app, whatever Authorization th
   const admin = { authorization: `Bearer ${cluster.adminToken}` };
   assert.deepEqual(await statuses({ ...headers, authorization: 'Bearer wrong' }), [101, 101, 101, 200, 201, 200]);
   assert.deepEqual(await statuses(admin), Array(6).fill(401));
-  for (const origin of ['https://other.example.org', `${APP}.other.example`, 'null'])
+  assert.deepEqual(await statuses({ cookie: headers.cookie }), [101, 101, 101, 200, 201, 200], 'a page may send no origin to itself');
+  const own = headers.origin;
+  for (const origin of ['https://other.example.org', `${own}.other.example`, `${own}0`, own.replace('//', '//a.'), own.replace('https', 'http'), 'null'])
     assert.deepEqual(await statuses({ ...headers, origin }), Array(6).fill(403), origin);
   assert.equal((await ask({ ...headers, ...admin }, '/channels/team8:chat/strokes')).status, 403);
   assert.equal((await ask(headers, '/sign-in', { method: 'POST' })).status, 409);
