@@ -84,16 +84,9 @@ CLI::Validator number_of(const std::string& unit, std::uint64_t min, std::uint64
   return {read, ""};
 }
 
-/// For check(), where a command would succeed without a precaution that the caller has asked for.
+/// For check(), where a command would succeed without a precaution or a filter that the caller has asked for.
 std::string not_empty(const std::string& value) {
   return value.empty() ? "the value is empty. Is a variable of the shell not set?" : "";
-}
-
-/// For each(), where an empty value only makes a command print more.
-std::function<void(const std::string&)> warn_if_empty(const char* option) {
-  return [option](const std::string& value) {
-    if (value.empty()) std::cerr << "Warning: " << option << " is empty, so it is ignored.\n";
-  };
 }
 
 void add_channel_name(CLI::App& command, ChannelArguments& arguments) {
@@ -379,10 +372,10 @@ void describe_list(CLI::App& command, ListArguments& arguments) {
       ->check(number_of("drawings", 1, 1000))
       ->excludes(drawings, documents, connections);
   add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")
-      ->each(warn_if_empty("--channel"))
+      ->check(not_empty)
       ->needs(connections);
   add(command, "--user", arguments.user, "Only connections of this user (sub)", "ID")
-      ->each(warn_if_empty("--user"))
+      ->check(not_empty)
       ->needs(connections);
 }
 
@@ -391,7 +384,7 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
   CLI::Option* cursor =
       add(command, "--cursor", arguments.cursor, "Start after this cursor, which an earlier run has printed", "JSON");
   add(command, "--cursor-file", arguments.cursor_file, "Start after the cursor in this file, and keep it there", "FILE")
-      ->each(warn_if_empty("--cursor-file"))
+      ->check(not_empty)
       ->excludes(cursor);
   command.add_flag("-f,--follow", arguments.follow, "Ask for new changes each second, until Ctrl-C");
 }

@@ -53,7 +53,8 @@ struct HttpRequest {
   std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
   std::string last_event_id = {};
   std::string idempotency_key = {};
-  bool hashes_names = true;  ///< see ServerSettings
+  bool hashes_names = true;      ///< see ServerSettings
+  bool is_from_command = false;  ///< by its User-Agent, so it grants nothing
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;

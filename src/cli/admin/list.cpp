@@ -67,10 +67,12 @@ int list_largest(const ListArguments& arguments, Console& console) {
 }
 
 std::string connections_target(const ListArguments& arguments) {
-  std::string target = "/connections?user=" + percent_encoded(arguments.user);
-  if (arguments.channel.empty()) return target;
-  const std::string room = room_named(arguments.channel);
-  return target + (room.empty() ? "&channel=" + channel_named(arguments.channel) : "&room=" + percent_encoded(room));
+  std::string query = arguments.user.empty() ? "" : "&user=" + percent_encoded(arguments.user);
+  if (!arguments.channel.empty()) {
+    const std::string room = room_named(arguments.channel);
+    query += room.empty() ? "&channel=" + channel_named(arguments.channel) : "&room=" + percent_encoded(room);
+  }
+  return query.empty() ? "/connections" : "/connections?" + query.substr(1);
 }
 
 /// "drawing_7, yjs/plan and 3 more".

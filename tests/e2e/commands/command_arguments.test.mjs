@@ -56,10 +56,13 @@ it('a duration may have any unit up to its limit', async () => {
   }
 });
 
-it('an empty value does not turn a precaution off', async () => {
+it('an empty value does not turn a precaution or a filter off', async () => {
   for (const words of [
     ['delete', url, 'drawing_a', '--yes', '--export'],
     ['backup', '--check', folder, '--max-age'],
+    ['list', url, '--connections', '--user'],
+    ['list', url, '--connections', '--channel'],
+    ['changes', url, '--cursor-file'],
   ]) await refuses(/the value is empty/, ...words, '');
 });
 

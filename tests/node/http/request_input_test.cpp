@@ -67,6 +67,9 @@ TEST(RequestInput, AnImpossibleValueIsNamed) {
                                              {"/channels/a/events?lastEventId=ann", "lastEventId must be"},
                                              {"/channels?order=name", "order must be"},
                                              {"/channels?limit=", "limit must be"},
+                                             {"/connections?user=", "user is empty"},
+                                             {"/connections?user=ann&channel", "channel is empty"},
+                                             {"/connections?room=", "room is empty"},
                                              {"/status?node=ws%202", "node must be"},
                                              {"/status?channel=a%20b", "channel must be"}}) {
     EXPECT_THAT(error_of("GET", target), HasSubstr(message)) << target;
@@ -106,13 +109,19 @@ TEST(RequestInput, WhatStockClientsAndOurCommandsSendIsAccepted) {
        {"/channels/a/strokes?x_a=1&x_a=2&x-b&_=17&org.htmx.cache-buster=true&&", "/channels/a/events?once=1&0.731",
         "/channels/a/events?once=1&1.2e-7", "/channels/a/events?lastEventId=&lastEventId={}",
         "/channels/a/events?evs_preamble=2056&evs_buffer_size_limit=1&evs_last_event_id={}",
-        "/changes?prefix=&cursor=", "/channels?prefix=&after=", "/connections?user=&channel=", "/readyz?verbose"})
+        "/changes?prefix=&cursor=", "/channels?prefix=&after=", "/readyz?verbose"})
     EXPECT_EQ(error_of("GET", target), "") << target;
   for (
       const std::string fields :
       {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])",
        R"("type":"stroke","channel":"b","origin":"a~00000000","first":1,"seq":1,"ts":2,"user":"ann","duplicate":true)"})
     EXPECT_EQ(error_of("POST", kStrokes, R"({"client":"c","op":1,"data":1,)" + fields + "}"), "") << fields;
+}
+
+TEST(RequestInput, TheCommandOfTheLastReleaseListsAllConnectionsWithAnEmptyUser) {
+  server::HttpRequest request{conn_as(ConnKind::http, 0), "GET", "/connections?user=&channel=a", "", {}};
+  request.may_list = request.is_from_command = true;
+  EXPECT_FALSE(std::holds_alternative<server::HttpResponse>(route(std::move(request))));
 }
 
 TEST(RequestInput, TheFeedFromNowHasNoChangesEvenFromAnOlderNode) {
