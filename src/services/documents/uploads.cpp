@@ -214,10 +214,7 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const auto found = error.id ? published_.find({error.conn, *error.id}) : published_.end();
   if (found == published_.end()) return std::nullopt;
   const BatchPtr batch = found->second.batch;
-  const char* const remedy = error.code == ErrorCode::storage_full && error.limit == 0
-                                 ? ": see storage.map_size and the free space on its disk"
-                                 : "";
-  Rejection rejection{kCloseTryAgainLater, error.message + remedy, error.limit, error.problem};
+  Rejection rejection{kCloseTryAgainLater, error.message, error.limit, error.problem};
   if (error.code == ErrorCode::storage_full)
     rejection.problem = error.limit == 0 ? ProblemCode::node_full : ProblemCode::drawing_full;
   const Outcome failed{batch->first.author->person, batch->ticket, std::move(rejection)};
