@@ -23,12 +23,15 @@ bool is_guest(const Access& access) {
 
 }  // namespace
 
+bool is_socketio_server(std::string_view client) {
+  return starts_with(client, "socketio:");
+}
+
 std::optional<ClientNames> names_of(const Access& access, const ClientName& given, bool hashes) {
   std::optional<ClientName> plain = full_name(access, given);
   if (!plain) return std::nullopt;
   ClientNames names{std::move(*plain)};
-  // Servers of Socket.IO find each other by their names in presence. No hash begins so.
-  if (!is_guest(access) || starts_with(given, "socketio:")) return names;
+  if (!is_guest(access) || is_socketio_server(given)) return names;
   names.other = full_name(access, hashed_name(given)).value();
   if (hashes) std::swap(names.name, names.other);
   return names;

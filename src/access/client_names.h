@@ -21,6 +21,9 @@ struct ClientNames {
   ClientName other = {};  ///< of a guest: the name in the form that this node does not use now
 };
 
+/// Servers of Socket.IO find each other by such names in presence, so these are not hashed. The servers send their answers to any
+/// client with one, so that client needs the right `write` on every channel that it opens.
+bool is_socketio_server(std::string_view client);
 /// Nothing if `given` is too long. `hashes`: no peer runs release 1.0.0.
 std::optional<ClientNames> names_of(const Access& access, const ClientName& given, bool hashes);
 /// Names the client of a publish.

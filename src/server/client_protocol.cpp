@@ -172,8 +172,10 @@ std::optional<SendError> ClientProtocol::check(ClientState& client, const access
     if (auto refused = open(client, {})) return refused;
   }
   if (!valid_client_channel(channel)) return refusal(ErrorCode::bad_channel, wire::kChannelRule);
-  if (access.may(right, channel)) return std::nullopt;
-  return forbidden(access, verb_of(right), channel);
+  if (!access.may(right, channel)) return forbidden(access, verb_of(right), channel);
+  if (right == Right::read && access::is_socketio_server(client.name) && !access.may(Right::write, channel))
+    return forbidden(access, "have the name of a Socket.IO server, which needs the right write, in", channel);
+  return std::nullopt;
 }
 
 std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs what, std::uint32_t weight,
