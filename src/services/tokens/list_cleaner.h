@@ -25,6 +25,10 @@ class ListCleaner {
   std::optional<Event> next(MonotonicMs now_ms);
   /// False if the core's answer is for somebody else.
   bool take(const Effect& answer, MonotonicMs now_ms);
+  /// The drawings whose lists are not clean yet.
+  std::size_t drawings() const {
+    return drawings_;
+  }
   /// When to call next(); nothing: there is no work.
   std::optional<MonotonicMs> due_ms() const {
     return jobs_.empty() ? std::nullopt : std::optional(due_ms_);

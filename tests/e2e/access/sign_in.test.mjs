@@ -155,11 +155,24 @@ it("a deletion by any route takes the title out of the owner's list and its hist
   for (const target of [`/channels/drawing_${prefix}a`, `/documents/${prefix}b`])
     assert.equal((await request(ws3, 'DELETE', target, { token: cluster.adminToken })).status, 200);
   const admin = await connect(ws1, cluster.adminToken);
-  await admin.ask({ type: 'delete', id: 1, channel: `drawing_${prefix}c` });
+  const channel = `drawing_${prefix}c`;
+  assert.deepEqual(await admin.ask({ type: 'delete', id: 1, channel }), { type: 'deleted', id: 1, channel });
   await admin.close();
   for (const node of cluster.nodes) {
     await until('only the titles of the other board are left', async () =>
       `${(await request(node, 'GET', `${list}?removed=1`, { token })).text.match(/(Old|New) \w+/g).sort()}` === 'New kept,Old kept');
+  }
+});
+
+it('only a writer of a channel can be a Socket.IO server there', async () => {
+  const channels = { 'socket.io': 'read', own: 'write' };
+  for (const sub of [null, 'eve']) {
+    const wire = await Wire.open(ws1.ws);
+    wire.send({ type: 'hello', client: 'socketio:abcdefgh.2', token: cluster.issuer.token(channels, { sub }) });
+    const refused = await wire.ask({ type: 'subscribe', id: 1, channel: 'socket.io' });
+    assert.match(`${refused.code}: ${refused.message}`, /^forbidden: .*Socket\.IO server, which needs the right write/);
+    assert.equal((await wire.ask({ type: 'subscribe', id: 2, channel: 'own' })).type, 'subscribed');
+    await wire.close();
   }
 });
 
