@@ -126,7 +126,6 @@ std::optional<HttpResponse> Admission::admit_request(HttpRequest& asked) {
   asked.if_none_match = request_.get_header("If-None-Match");
   asked.last_event_id = request_.get_header("Last-Event-ID");
   asked.idempotency_key = request_.get_header("Idempotency-Key");
-  asked.is_from_command = request_.get_header("User-Agent") == "inkmesh";
   asked.hashes_names = *shard_.shared().settings.hashes_names;
   asked.tokens = connection_.is_admin() ? nullptr : shard_.tokens();
   asked.vouched_user.clear();

@@ -53,8 +53,7 @@ struct HttpRequest {
   std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
   std::string last_event_id = {};
   std::string idempotency_key = {};
-  bool hashes_names = true;      ///< see ServerSettings
-  bool is_from_command = false;  ///< by its User-Agent, so it grants nothing
+  bool hashes_names = true;  ///< see ServerSettings
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;

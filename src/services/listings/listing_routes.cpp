@@ -80,10 +80,9 @@ surveys::Request files_wanted(const Channel& drawing, const QueryParameters& que
   return {SizesWanted{SizesWanted::Kind::files, names}};
 }
 
-surveys::Request connections_wanted(const QueryParameters& query, bool is_from_command) {
+surveys::Request connections_wanted(const QueryParameters& query) {
   for (const std::string name : {"channel", "room", "user"}) {
-    // `inkmesh list` of release 1.0.0 sends an empty user for all users.
-    if (query.has(name) && query.text(name).empty() && !(is_from_command && name == "user"))
+    if (query.has(name) && query.text(name).empty())
       throw BadRequest(name + " is empty: give a value, or leave the parameter out to list all connections");
   }
   ConnectionsWanted wanted{query.text("channel"), query.text("user")};
@@ -149,7 +148,7 @@ server::HttpAction read_file_names(server::HttpRequest& request, const server::R
 }
 
 server::HttpAction read_connections(server::HttpRequest& request, const server::RouteAddress& address) {
-  return survey_for(request, connections_wanted(address.query, request.is_from_command));
+  return survey_for(request, connections_wanted(address.query));
 }
 
 server::HttpAction read_backup(server::HttpRequest& request, const server::RouteAddress& /*address*/) {

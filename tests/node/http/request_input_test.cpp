@@ -118,12 +118,6 @@ TEST(RequestInput, WhatStockClientsAndOurCommandsSendIsAccepted) {
     EXPECT_EQ(error_of("POST", kStrokes, R"({"client":"c","op":1,"data":1,)" + fields + "}"), "") << fields;
 }
 
-TEST(RequestInput, TheCommandOfTheLastReleaseListsAllConnectionsWithAnEmptyUser) {
-  server::HttpRequest request{conn_as(ConnKind::http, 0), "GET", "/connections?user=&channel=a", "", {}};
-  request.may_list = request.is_from_command = true;
-  EXPECT_FALSE(std::holds_alternative<server::HttpResponse>(route(std::move(request))));
-}
-
 TEST(RequestInput, TheFeedFromNowHasNoChangesEvenFromAnOlderNode) {
   const auto request = service_request<SurveyWanted>(ask("GET", "/changes?cursor=now")).request;
   const ChangePage first_page{{{"a", 1}}, {"00000000", 1}, true, true};
