@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <string>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -52,13 +51,6 @@ bool may_concern_services(const Any& any) {
   const ConnId conn = first_recipient(any, 0);
   return is_http(conn) || kind_of(conn) == ConnKind::document || std::is_same_v<Any, RelayFromPeer> ||
          std::is_same_v<Any, SendDeleted> || std::is_same_v<Any, LogsMerged> || std::is_same_v<Any, MetaEntry>;
-}
-
-/// Every transport tells what to do about a full store. With its code, the text must fit into a close frame.
-void add_remedy(SendError& error) {
-  const bool has_one = error.limit != 0 || error.message.find("storage.map_size") != std::string::npos;
-  if (error.code == ErrorCode::storage_full && !has_one)
-    error.message += ". Delete drawings, or check storage.map_size and the disk";
 }
 
 class EffectVisitor {
@@ -266,7 +258,6 @@ ConnId recipient_of(const Effect& effect) {
 void apply_effects(Effects& effects, EffectBuffers& buffers, EffectSink& sink) {
   EffectVisitor visitor(sink, effects.size(), buffers);
   for (Effect& effect : effects) {
-    if (auto* const error = std::get_if<SendError>(&effect)) add_remedy(*error);
     std::visit(
         [&](auto& any) {
           if (!may_concern_services(any) || !sink.offer(effect)) visitor(any);

@@ -273,7 +273,6 @@ TEST(Effects, AnswersToHttpRequestsAreResponses) {
   EXPECT_EQ(noted.answers[0].first, http);
   EXPECT_EQ(noted.answers[0].second.status, 201);
   EXPECT_EQ(noted.answers[1].second.status, 507);
-  EXPECT_THAT(noted.answers[1].second.body, HasSubstr("full. Delete drawings, or check storage.map_size and the disk"));
   EXPECT_EQ(noted.answers[2].second.status, 200);
   EXPECT_THAT(noted.answers[2].second.body, HasSubstr(R"("strokes":[)"));
 }

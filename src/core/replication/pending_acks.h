@@ -12,8 +12,9 @@
 
 namespace inkmesh::core {
 
-/// Pages recognize it in the close frame of a Yjs connection.
-constexpr const char* kStoreFullText = "the node's store is full";
+/// With its code, it must fit into a close frame.
+constexpr const char* kStoreFullText =
+    "the node's store is full. Delete drawings, or check storage.map_size and the disk";
 
 class PendingAcks : Basics {
  public:

@@ -713,6 +713,7 @@ TEST_F(CompactionTest, ANearlyFullStoreAcceptsOnlyDeletions) {
   const auto error = first<SendError>(turn({removal(1, {{kOther, {{1, 1}}}})}));
   ASSERT_TRUE(error);
   EXPECT_EQ(error->code, ErrorCode::storage_full);
+  EXPECT_EQ(error->message, "the node's store is full. Delete drawings, or check storage.map_size and the disk");
   EXPECT_TRUE(first<Append>(turn({DeleteChannel{1, 2, kDrawing}})));
 }
 
