@@ -17,6 +17,7 @@
 #include "inkmesh/cursor.h"
 #include "inkmesh/drawing_filter.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/range_set.h"
 #include "inkmesh/revocation.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -75,6 +76,7 @@ struct StoredChannel {
   std::uint64_t bytes = 0;
   std::uint64_t drawing_bytes = 0;  ///< of its whole drawing, with files and document
   Op freeze_op = 0;                 ///< of its drawing: see model/freeze_stroke.h
+  RangeSet forgotten = {};          ///< its permanent removals: see ReadDone
 };
 
 /// The part of the index that a starting core needs.

@@ -135,10 +135,12 @@ void DuplicateFinder::add(const Stroke& entry) {
   gaps_.push_back({entry.origin, seqs, entry.gap->ops.to_bytes()});
 }
 
-void DuplicateFinder::add_ops(const PackedGap& gap) {
+void DuplicateFinder::add_ops(const PackedGap& gap, RangeSet& first_versions) {
   const RangeSet unpacked = RangeSet::from_bytes(gap.ops).value();
   const bool is_expired = gap.seqs.last <= expired_upto(removed_, gap.origin);
   for (const auto& [client, ranges] : unpacked.entries()) {
+    if (const std::string mark = finishing_mark_of(client); !removed_.of(mark).empty())
+      first_versions.add(RangeSet({{mark, ranges}}));
     const auto known = clients_.find(client);
     if (known == clients_.end()) continue;
     for (const NumberRange& ops : ranges) {
@@ -210,9 +212,13 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, const std::vector<Pla
 }
 
 Duplicates DuplicateFinder::finish() {
+  RangeSet first_versions;
   for (const PackedGap& gap : gaps_)
-    add_ops(gap);
+    add_ops(gap, first_versions);
   Duplicates found;
+  // Marks can arrive before their removal, and only that tells the next view to expect any.
+  if (!removes_for_good(removed_, kExpunged)) first_versions = {};
+  found.awaits_first_version_ = !of_kind(removed_, KeyKind::finished).without(first_versions).empty();
   UnprovenFinder::Found unproven = unproven_.finish(removed_);
   found.unproven_ = std::move(unproven.removes);
   found.unproven_.add(shapes_.removal_of_finished(removed_));

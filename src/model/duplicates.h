@@ -53,6 +53,10 @@ class Duplicates {
   bool empty() const {
     return pairs_.empty() && unproven_.empty() && clashes_.empty() && !is_partial_;
   }
+  /// True if the channel's next view needs no search, because it notices each stroke that may be an orphan.
+  bool can_be_forgotten() const {
+    return empty() && open_.until() == 0 && !awaits_first_version_;
+  }
   /// True if apply() may have missed something: there are too many pairs to watch, or a stroke of a clash has become an orphan.
   bool needs_search() const {
     return is_partial_ || has_clashing_orphan_;
@@ -112,6 +116,9 @@ class Duplicates {
   std::vector<Clash> clashes_;
   bool is_partial_ = false;
   bool has_clashing_orphan_ = false;
+  /// A later version of a finished shape has its key, and the store reports a copy of the first version. But it may never have had the
+  /// first version, which then looks like any other stroke.
+  bool awaits_first_version_ = false;
 };
 
 /// Finds the duplicates among all entries of a channel. It takes 150 bytes for each stroke, and 350 for each client with strokes.
@@ -155,7 +162,8 @@ class DuplicateFinder {
     std::string ops;  ///< RangeSet::to_bytes()
   };
 
-  void add_ops(const PackedGap& gap);
+  /// Also adds them to `first_versions`, under the marks that would finish their shapes, if `removed_` has these.
+  void add_ops(const PackedGap& gap, RangeSet& first_versions);
   /// `strokes`: of the client, by op.
   static void add_pairs(const ByOrigin& of_client, const std::vector<Place>& strokes, Duplicates& found);
   /// `same_op`: all strokes with one op. `gone`: the strokes that are removed, or will be.

@@ -110,7 +110,9 @@ RangeSet RangeSet::without(const RangeSet& other) const {
   RangeSet left;
   for (const auto& [name, ranges] : entries_) {
     const Ranges& cuts = other.of(name);
-    auto cut = cuts.begin();
+    // Each new removal is compared with all earlier ones.
+    auto cut = std::partition_point(
+        cuts.begin(), cuts.end(), [first = ranges.front().first](const NumberRange& one) { return one.last < first; });
     Ranges rest;
     for (NumberRange range : ranges) {
       for (; cut != cuts.end() && cut->first <= range.last; ++cut) {

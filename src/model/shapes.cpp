@@ -31,6 +31,10 @@ std::string shape_of_mark(std::string_view mark, std::uint64_t number) {
 
 }  // namespace
 
+std::string finishing_mark_of(std::string_view client) {
+  return finishing_mark(implicit_shape(client, 1)).first;
+}
+
 bool is_finished(const RangeSet& removes, std::string_view shape) {
   const auto [name, number] = finishing_mark(shape);
   return removes.has(name, number);

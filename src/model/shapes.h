@@ -25,6 +25,8 @@
 
 namespace inkmesh::core {
 
+/// The `0-HASH~finished` whose numbers are ops of that client.
+std::string finishing_mark_of(std::string_view client);
 /// True if `removes` finishes the shape with this `NAME~replaced`.
 bool is_finished(const RangeSet& removes, std::string_view shape);
 

@@ -25,6 +25,10 @@ class MemoryIndex {
   }
   /// The origin's head is this one now. Its channel counts as changed, if `is_changed`.
   void set_head(const StoredHead& head, bool is_changed = true);
+  /// For tests without a MemoryStore.
+  void set_forgotten(const Channel& channel, RangeSet forgotten) {
+    entries_.at(key_of(channel)).stored.forgotten = std::move(forgotten);
+  }
   /// Does nothing for other strokes than deletions, revocations and freezes.
   void add_deletion(const Stroke& stroke);
   void erase(const Channel& channel);

@@ -207,6 +207,8 @@ IndexAnswer MemoryStore::ask(const IndexQuery& query) {
   if (const auto* const look_up = std::get_if<LookUp>(&query)) {
     LookedUp found = index_.answer(*look_up);
     for (std::size_t next = 0; next < found.channels.size(); ++next) {
+      if (const auto channel = channels_.find(look_up->channels[next]); channel != channels_.end())
+        found.channels[next].forgotten = channel->second.forgotten;
       found.channels[next].bytes = bytes_of(look_up->channels[next]);
       found.channels[next].drawing_bytes = bytes_of_drawing(drawing_of(look_up->channels[next]));
     }

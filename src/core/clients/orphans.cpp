@@ -44,10 +44,12 @@ void note_unproven(ChannelLog& log, const RangeSet& removes) {
   }
 }
 
-/// A committed stroke needs a search if it is a version of a finished shape, or finishes a shape that may have further versions.
+/// A committed stroke needs a search if it may be a version of a finished shape, or finishes a shape that may have further versions.
 void note_shapes(ChannelLog& log, const Stroke& stroke) {
   ViewSearch& state = log.view.search;
-  state.has_versions = state.has_versions || replacement_mark_of(stroke) != nullptr;
+  const bool is_later = replacement_mark_of(stroke) != nullptr;
+  state.has_versions = state.has_versions || is_later;
+  if (is_later && log.view.permanent.lacks_finished) log.suspect_view();
   const bool finishes = stroke.removes != nullptr && !of_kind(*stroke.removes, KeyKind::finished).empty();
   if (finishes) log.upkeep.has_duplicates = true;
   if ((finishes && state.has_versions) || log.view.permanent.is_of_finished_shape(stroke)) log.suspect_view();
@@ -208,8 +210,7 @@ void Orphans::finish(Search& search) {
   const Duplicates& found = log.view.duplicates = search.finder.finish();
   log.view.search.has_versions = log.view.search.has_versions || search.finder.has_later_versions();
   log.view.permanent.lacks_finished = false;
-  log.upkeep.has_duplicates =
-      search.is_damaged || !found.empty() || found.open().until() != 0 || !log.view.permanent.finished().empty();
+  log.upkeep.has_duplicates = search.is_damaged || !found.can_be_forgotten();
   remove(log);
   notify(log);
   --searches_;

@@ -13,8 +13,8 @@
 //     +------------------------------ searching: the log is read once <----------------------------+ a reader or a commit
 //
 // Only a search may clear Upkeep::has_duplicates of a drawing with several origins. So a new index, a backup and the index of 0.3.0 have
-// it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, at a permanent removal, and
-// while a removal waits for its strokes.
+// it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, at a permanent removal, at
+// the first later version since it was loaded with such a removal, and while a removal waits for its strokes.
 //
 // Readers that get no duplicates use the same search, also in a drawing without removals: see ViewSearch::is_wanted. So does a
 // drawing whose store has reported an op twice, because the two strokes may be a clash (clashes.h).

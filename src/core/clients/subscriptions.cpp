@@ -388,7 +388,6 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   }
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
-  if (log.view.permanent.lacks_stored) return request_read(client, log, subscriber);
   if (is_plain(client.conn)) return replay_plain(client, log, subscriber);
   // This fits, but for a single larger stroke.
   const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
@@ -559,8 +558,6 @@ void Subscriptions::start_waiting_reads() {
 void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>& window, const ReadDone& done) {
   --reads_;
   ChannelLog& log = *asked.log;
-  const bool is_first_read = log.view.permanent.lacks_stored;
-  log.view.permanent.add_stored(log, done.forgotten);
   Client* const client = find(asked.conn);
   if (client == nullptr) return;
   std::size_t& reserved_bytes = client->connection.reserved_bytes;
@@ -585,7 +582,7 @@ void Subscriptions::on_read(const Asked& asked, const std::optional<WindowRead>&
     strokes.push_back(log.view.for_reader(stroke, subscriber->may_see_removed));
     bytes += stroke_bytes(*strokes.back());
   }
-  if (strokes.empty() && !begins && !is_first_read) {
+  if (strokes.empty() && !begins) {
     if (done.damaged.empty()) {
       read_again_.push_back({turn_.ms(), {asked.conn, &log}});
     } else {

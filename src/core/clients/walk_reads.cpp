@@ -22,9 +22,7 @@ WindowRead::WindowRead(const ChannelLog& log, const OrderedWalk& walk, std::size
     const OriginLog* const origin_log = log.find(origin);
     if (origin_log == nullptr) continue;  // the channel was deleted
     const Seq after = window_.after.at(origin);
-    // Until the node has read which strokes were removed permanently, only the store withholds them.
-    const bool needs_store = log.view.permanent.lacks_stored && after < origin_log->committed();
-    StrokePtr entry = needs_store ? nullptr : origin_log->recent(after + 1);
+    StrokePtr entry = origin_log->recent(after + 1);
     if (entry == nullptr) {
       read.upto.set(origin, last);
       read.limit_strokes += last - after;

@@ -208,7 +208,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
   }
-  log.view.on_loaded(log);
+  log.view.on_loaded(log, stored.forgotten);
   if (!log.drawing_->is_loaded) *log.drawing_ = {true, stored.drawing_bytes, stored.drawing_bytes};
   // It has some only if it is loaded again after give_away().
   if (log.bytes_ > stored.bytes) log.free_bytes(log.bytes_ - stored.bytes);

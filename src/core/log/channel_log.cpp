@@ -244,8 +244,7 @@ bool ChannelLogs::needs_op_check(const ChannelLog& log, const Stroke& stroke) co
   if (log.plain_subscribers != 0) return true;
   if (!log.may_have_orphans()) return false;
   // Waiting adds a flush to the latency. After an ordinary removal it does little harm if an orphan is shown for that long.
-  const PermanentRemovals& permanent = log.view.permanent;
-  return permanent.has_expunged || permanent.lacks_stored || is_late(stroke);
+  return log.view.permanent.has_expunged || is_late(stroke);
 }
 
 ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from,

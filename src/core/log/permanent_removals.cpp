@@ -16,7 +16,7 @@ void PermanentRemovals::add(const ChannelLog& log, const RangeSet& removes) {
 }
 
 void PermanentRemovals::add_stored(const ChannelLog& log, const RangeSet& forgotten) {
-  if (!std::exchange(lacks_stored, false)) return;
+  has_stored = !forgotten.empty();
   has_expunged = has_expunged || removes_for_good(forgotten, kExpunged);
   add(log, forgotten);
   trim(log);

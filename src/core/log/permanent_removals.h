@@ -14,13 +14,13 @@ struct ChannelLog;
 
 class PermanentRemovals {
  public:
-  bool lacks_stored = false;    ///< the channel was loaded with removals, and add_stored() has not been called
-  bool has_expunged = false;    ///< a person has removed strokes permanently. Unknown while `lacks_stored`
-  bool lacks_finished = false;  ///< the channel was loaded with removals, and finished() may lack some of their marks
+  bool has_stored = false;      ///< the channel was loaded with permanent removals
+  bool has_expunged = false;    ///< a person has removed strokes permanently
+  bool lacks_finished = false;  ///< the channel was loaded with such a removal, and finished() may lack its marks
 
   /// A removal of `log`, the owner of this set, is visible.
   void add(const ChannelLog& log, const RangeSet& removes);
-  /// `forgotten`: of a ReadDone. Only the first call has an effect.
+  /// `forgotten`: see StoredChannel.
   void add_stored(const ChannelLog& log, const RangeSet& forgotten);
   /// Keeps only strokes that are in memory or have not arrived.
   void trim(const ChannelLog& log);

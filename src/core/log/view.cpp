@@ -72,10 +72,11 @@ ViewSnapshot View::snapshot(const ChannelLog& log) const {
 
 // ---- updates --------------------------------------------------------------------------------------------------------
 
-void View::on_loaded(const ChannelLog& log) {
+void View::on_loaded(const ChannelLog& log, const RangeSet& forgotten) {
   loaded_removal_ts_ = log.last_removal_ts();
-  permanent.lacks_stored = loaded_removal_ts_ != 0 && !is_document(log.name);
-  permanent.lacks_finished = search.has_versions = permanent.lacks_stored;
+  search.has_versions = loaded_removal_ts_ != 0;
+  if (search.has_versions && !is_document(log.name)) permanent.add_stored(log, forgotten);
+  permanent.lacks_finished = permanent.has_expunged;
 }
 
 void View::on_uncommitted(const Stroke& removal) {

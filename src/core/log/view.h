@@ -88,7 +88,7 @@ class View {
 
   // ---- updates. `log` is the owner of the view ----------------------------------------------------------------------
 
-  void on_loaded(const ChannelLog& log);
+  void on_loaded(const ChannelLog& log, const RangeSet& forgotten);
   /// Readers that may not see removed strokes need not wait for the commit of a removal.
   void on_uncommitted(const Stroke& removal);
   void on_committed(ChannelLog& log, const Stroke& entry, bool is_own);

@@ -116,7 +116,9 @@ ChannelLog* Deletions::learn_freeze(const Stroke& stroke) {
 }
 
 void Deletions::erase_later(ChannelLog& log) {
-  if (erasures_.emplace(&log, Erasure{}).second) turn_.log(Severity::info, "channel " + log.name + " was deleted");
+  if (!erasures_.emplace(&log).second) return;
+  unasked_.push_back({&log});
+  turn_.log(Severity::info, "channel " + log.name + " was deleted");
 }
 
 bool Deletions::has_room() const {
@@ -197,19 +199,19 @@ void Deletions::ask_for_confirmations() {
 
 void Deletions::flush() {
   advance();
-  for (auto& [log, erasure] : erasures_) {
-    if (!erasure.after) erasure.after = logs_.last_append();
-  }
+  for (auto next = unasked_.rbegin(); next != unasked_.rend() && !next->after; ++next)
+    next->after = logs_.last_append();
 }
 
 void Deletions::erase() {
-  for (auto& [log, erasure] : erasures_) {
-    if (erasure.asked || turn_.ms() < erasure.next_ms || !erasure.after || !logs_.answered(*erasure.after)) continue;
-    require(log->deleted() && log->appended().empty(),
+  const auto is_asked = [this](const Erasure& erasure) {
+    if (turn_.ms() < erasure.next_ms || !erasure.after || !logs_.answered(*erasure.after)) return false;
+    require(erasure.log->deleted() && erasure.log->appended().empty(),
             "only a deleted channel is erased, and it has taken no stroke since");
-    erasure.asked = true;
-    turn_.emit(Erase{log->name});
-  }
+    turn_.emit(Erase{erasure.log->name});
+    return true;
+  };
+  unasked_.erase(std::remove_if(unasked_.begin(), unasked_.end(), is_asked), unasked_.end());
 }
 
 void Deletions::on_erased(const Erased& event) {
@@ -217,7 +219,7 @@ void Deletions::on_erased(const Erased& event) {
   if (event.done) {
     erasures_.erase(log);
   } else {
-    erasures_[log] = Erasure{logs_.last_append(), turn_.ms() + turn_.scaled(kCompactAgainMs), false};
+    unasked_.push_back({log, {}, turn_.ms() + turn_.scaled(kCompactAgainMs)});
   }
 }
 

@@ -12,8 +12,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -87,9 +87,9 @@ class Deletions : Basics {
 
  private:
   struct Erasure {
-    std::optional<Ticket> after;  ///< once the store has answered this Append. Set at the end of the turn
-    MonotonicMs next_ms = 0;      ///< when to ask the store, again after a failure
-    bool asked = false;
+    ChannelRef log;
+    std::optional<Ticket> after = {};  ///< once the store has answered this Append. Set at the end of the turn
+    MonotonicMs next_ms = 0;           ///< when to ask the store, again after a failure
   };
 
   /// `what`: "a deletion".
@@ -107,8 +107,9 @@ class Deletions : Basics {
   PendingAcks& acks_;
   Publisher& publisher_;
 
-  std::map<ChannelRef, Erasure> erasures_;
-  ChannelPass at_rest_;  ///< over the hashes of new deletions
+  std::set<ChannelRef> erasures_;
+  std::vector<Erasure> unasked_;  ///< those that the store does not have, so that its backlog costs a turn nothing
+  ChannelPass at_rest_;           ///< over the hashes of new deletions
   std::uint64_t stored_ = 0;
   Cursor doubted_;           ///< the strokes of kDeletionsChannel that are to be read from the store,
   Cursor seen_;              ///< and those that were

@@ -45,8 +45,8 @@ void HistoryIntake::take(const Page& page) {
     const auto& added = std::get<AddedToHistory>(event.answer);
     if (added.oldest_removed != 0 && !of->deleted()) {
       compaction_.plan_arrived(*of, added.oldest_removed);
-      // A stroke may be the second copy of one that was removed permanently (core/clients/orphans.h).
-      if (of->origins.size() > 1) of->suspect_view();
+      // A stroke may be a copy or a version of one that was removed permanently (core/clients/orphans.h).
+      if (of->origins.size() > 1 || of->view.permanent.has_expunged) of->suspect_view();
     }
     answer(ticket, of->name, added.done ? State::stored : State::full);
   });

@@ -31,7 +31,7 @@ bool ShapeChecks::passes(ChannelLog& log, Publish& publish, Wait& wait) {
   if (publish.data.empty()) return finish_shapes(log, publish, wait);
   if (publish.replaces && replacement_mark_in(*publish.removes) == nullptr && !inherit(log, publish, wait))
     return false;
-  return replacement_mark_in(*publish.removes) == nullptr || knows_finished(log, wait);
+  return replacement_mark_in(*publish.removes) == nullptr || knows_finished(log);
 }
 
 // ---- the three questions --------------------------------------------------------------------------------------------
@@ -83,15 +83,11 @@ bool ShapeChecks::finish_shapes(ChannelLog& log, Publish& publish, Wait& wait) {
   return true;
 }
 
-bool ShapeChecks::knows_finished(ChannelLog& log, Wait& wait) {
+bool ShapeChecks::knows_finished(ChannelLog& log) {
   if (!log.view.permanent.lacks_finished) return true;
-  if (log.view.permanent.lacks_stored) read_one(log, {}, 0, wait);
-  if (log.view.permanent.lacks_stored) return false;
-  if (log.view.permanent.has_expunged) {
-    const Scan* const scan = scan_of(log);
-    if (scan == nullptr) return false;
-    log.view.permanent.add_finished(scan->removed);
-  }
+  const Scan* const scan = scan_of(log);
+  if (scan == nullptr) return false;
+  log.view.permanent.add_finished(scan->removed);
   log.view.permanent.lacks_finished = false;
   return true;
 }
@@ -109,23 +105,19 @@ bool ShapeChecks::has_caught_up(ChannelLog& log, Wait& wait) {
 std::optional<std::string> ShapeChecks::shape_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait) {
   const StrokePtr recent = log.find(origin)->recent(seq);
   if (recent != nullptr) return shape_of(*recent);
-  const Strokes* const read = read_one(log, origin, seq - 1, wait);
-  if (read == nullptr) return std::nullopt;
+  if (wait.read == nullptr) {
+    wait.read = std::make_shared<std::optional<Strokes>>();
+    Cursor after;
+    if (seq > 1) after.set(origin, seq - 1);
+    store_.send(Read{0, log.name, std::move(after), 1, 1, origin, {}, Read::Removed::in_place, true},
+                [this, of = ChannelRef(&log), answer = wait.read](ReadDone&& done) {
+                  *answer = std::move(done.strokes);
+                  on_read_();
+                });
+  }
+  const std::optional<Strokes>& read = *wait.read;
+  if (!read) return std::nullopt;
   return read->empty() || read->front()->seq != seq ? std::string() : shape_of(*read->front());
-}
-
-const Strokes* ShapeChecks::read_one(ChannelLog& log, const Origin& origin, Seq after, Wait& wait) {
-  if (wait.read != nullptr) return *wait.read ? &**wait.read : nullptr;
-  wait.read = std::make_shared<std::optional<Strokes>>();
-  Cursor cursor;
-  if (after != 0) cursor.set(origin, after);
-  store_.send(Read{0, log.name, std::move(cursor), 1, 1, origin, {}, Read::Removed::in_place, true},
-              [this, of = ChannelRef(&log), answer = wait.read](ReadDone&& done) {
-                if (of->view.permanent.lacks_stored) of->view.permanent.add_stored(*of, done.forgotten);
-                *answer = std::move(done.strokes);
-                on_read_();
-              });
-  return nullptr;
 }
 
 // ---- scans ----------------------------------------------------------------------------------------------------------

@@ -6,7 +6,7 @@
 //
 // The first two need the strokes that they list, so they may wait for a round of catch-up. A single stroke is taken from memory, or read.
 // All other questions need a scan of the log and the history, which is kept for a moment, so that a series of removals reads them once.
-// In a drawing that is in use, a publish with a `NAME~replaced` never waits.
+// A publish with a `NAME~replaced` waits only if it is the first since a drawing with a permanent removal was loaded.
 #pragma once
 
 #include <cstdint>
@@ -61,15 +61,13 @@ class ShapeChecks : Basics {
 
   bool inherit(ChannelLog& log, Publish& publish, Wait& wait);
   bool finish_shapes(ChannelLog& log, Publish& publish, Wait& wait);
-  bool knows_finished(ChannelLog& log, Wait& wait);
+  bool knows_finished(ChannelLog& log);
 
   // Each returns false, nothing or null while the publish has to wait.
 
   bool has_caught_up(ChannelLog& log, Wait& wait);
   /// The shape of a stroke that the log has. Empty: the stroke cannot be read any more.
   std::optional<std::string> shape_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait);
-  /// The entry of the log or the history that follows the number `after`. An empty `origin`: of any.
-  const Strokes* read_one(ChannelLog& log, const Origin& origin, Seq after, Wait& wait);
   /// With all appended strokes.
   const Scan* scan_of(ChannelLog& log);
 

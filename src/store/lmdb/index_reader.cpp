@@ -9,6 +9,7 @@
 #include "store/common/record.h"
 #include "store/common/run_record.h"
 #include "store/lmdb/op_table.h"
+#include "store/lmdb/removed_strokes.h"
 
 namespace inkmesh::store {
 namespace {
@@ -115,6 +116,8 @@ StoredChannel IndexReader::look_up(const Channel& channel) {
     stored.bytes = entry.kept_bytes();
     stored.drawing_bytes = read_drawing_bytes(view_.txn, tables, drawing_of(channel));
   }
+  if (std::any_of(stored.heads.begin(), stored.heads.end(), [](const StoredHead& head) { return head.has_removals; }))
+    stored.forgotten = forgotten_in(view_.txn, tables, channel);
   stored.is_changed = add_newer(key, stored.heads) || stored.is_changed;
   const core::DeletedName name = DeletedChannels::name_of(channel);
   stored.deletion = deletion_of(name);

@@ -54,7 +54,16 @@ IndexAnswer WalStore::ask(const IndexQuery& query) {
   if (const auto* const add = std::get_if<AddToHistory>(&query))
     return checkpoint_channels({add->channel}) ? lmdb_->ask(query) : AddedToHistory{};
   // The memtables first: so the answer has a stroke that moves to LMDB meanwhile.
-  return lmdb_->ask_with(query, in_memtables(query));
+  const auto* const look_up = std::get_if<LookUp>(&query);
+  if (look_up == nullptr) return lmdb_->ask_with(query, in_memtables(query));
+  std::vector<RangeSet> forgotten;
+  forgotten.reserve(look_up->channels.size());
+  for (const Channel& channel : look_up->channels)
+    forgotten.push_back(forgotten_in_memtables(channel));
+  auto found = std::get<LookedUp>(lmdb_->ask_with(query, in_memtables(query)));
+  for (std::size_t next = 0; next < forgotten.size(); ++next)
+    found.channels[next].forgotten.add(forgotten[next]);
+  return found;
 }
 
 /// Strokes in the memtables have no numbers in the feed yet: after a crash, recovery could number them differently.

@@ -204,7 +204,11 @@ class ViewTest : public testing::Test {
     } else if (const auto* const compact = std::get_if<Compact>(&effect)) {
       if (!compact->forget_before) compactions_.push_back(*compact);
       events.emplace_back(compacts_ ? store_->compact(*compact) : Compacted{compact->ticket, kBoard});
+    } else if (const auto* const erase = std::get_if<Erase>(&effect)) {
+      ++other_requests_;
+      events.emplace_back(store_->erase(erase->channel));
     } else if (const auto* const ask = std::get_if<AskIndex>(&effect)) {
+      ++other_requests_;
       events.emplace_back(IndexAnswered{ask->ticket, store_->ask(ask->query)});
     } else if (const auto* const entry = std::get_if<MetaEntry>(&effect)) {
       store_->set_meta(*entry);
@@ -236,6 +240,24 @@ class ViewTest : public testing::Test {
     Publish stroke{0, 1, kBoard, "cleo", ++op_, std::move(data)};
     if (!removes.empty()) stroke.removes = std::make_shared<const RangeSet>(std::move(removes));
     feed(std::move(stroke));
+  }
+  void expunge(const Origin& origin, Seq seq) {
+    RangeSet removes({{origin, {{seq, seq}}}});
+    core::add_marked(removes, core::kExpunged);
+    publish("", std::move(removes));
+  }
+  /// With a new store.
+  void start_cold(const Strokes& strokes) {
+    store_ = std::make_unique<store::MemoryStore>();
+    hashes_.clear();
+    preload(strokes);
+    start();
+    rest();
+    entries_read_ = other_requests_ = 0;
+    compactions_.clear();
+  }
+  bool is_searched_at_loading() {
+    return std::get<LookedUp>(store_->ask(LookUp{{kBoard}})).channels.at(0).upkeep.has_duplicates;
   }
   ConnId subscribe(StartAt start, bool may_see_removed) {
     feed(ConnOpened{++last_conn_, "reader"});
@@ -274,6 +296,7 @@ class ViewTest : public testing::Test {
   bool compacts_ = false;
 
   std::size_t entries_read_ = 0;
+  std::size_t other_requests_ = 0;  ///< erasures of channels, and queries to the index
   std::vector<Compact> compactions_;
   std::map<ConnId, Strokes> got_;
   std::optional<HistoryPage> page_;
@@ -435,12 +458,8 @@ TEST_F(ViewTest, AViewerGetsNothingWhileARecordThatMayBeARemovalIsDamaged) {
 // ---- costs ----------------------------------------------------------------------------------------------------------
 
 TEST_F(ViewTest, AnErasureAndItsCompactionReadNothingOfALargeDrawing) {
-  preload(drawn(5000));
-  start();
-  rest();
-  entries_read_ = 0;
+  start_cold(drawn(5000));
   publish("", RangeSet({{kEarlier, {{4000, 4000}}}}));
-  compactions_.clear();
   run(25'000);
   EXPECT_EQ(entries_read_, 0U);
   ASSERT_EQ(compactions_.size(), 1U);
@@ -450,11 +469,7 @@ TEST_F(ViewTest, AnErasureAndItsCompactionReadNothingOfALargeDrawing) {
 TEST_F(ViewTest, TheNewestPageCostsTheSameBehindTenTimesTheErasedStrokes) {
   std::vector<std::size_t> costs;
   for (const Seq erased : {1000U, 10'000U}) {
-    store_ = std::make_unique<store::MemoryStore>();
-    hashes_.clear();
-    preload(drawn(erased + 500));
-    start();
-    rest();
+    start_cold(drawn(erased + 500));
     publish("", RangeSet({{kEarlier, {{501, erased + 500}}}}));
     entries_read_ = 0;
     EXPECT_EQ(history(page_of(newest(50), false, true)).size(), 50U) << "before the compaction";
@@ -465,6 +480,66 @@ TEST_F(ViewTest, TheNewestPageCostsTheSameBehindTenTimesTheErasedStrokes) {
   }
   EXPECT_LE(costs[1], 2 * costs[0]);
   EXPECT_LE(costs[1], 1000U);
+}
+
+TEST_F(ViewTest, APermanentRemovalMakesNoLaterPageStrokeOrErasureReadTheDrawing) {
+  start_cold(drawn(3000));
+  expunge(kEarlier, 100);
+  rest();
+  for (const bool is_plain : {false, true}) {
+    entries_read_ = 0;
+    compactions_.clear();
+    EXPECT_EQ(with_data(history(page_of(newest(50), false, is_plain))).size(), 50U);
+    publish("1");
+    publish("", RangeSet({{kEarlier, {{op_ + 200, op_ + 200}}}}));
+    rest();
+    EXPECT_LE(entries_read_, 200U);
+    ASSERT_EQ(compactions_.size(), 1U);
+    EXPECT_TRUE(compactions_[0].removed);
+  }
+}
+
+TEST_F(ViewTest, AFirstVersionThatIsStoredAfterItsShapeWasFinishedIsNotShown) {
+  start_cold({entry_of(kEarlier, 1, 1, "2", RangeSet({{core::implicit_shape("cleo", 2), {{1, 1}}}}))});
+  expunge(kEarlier, 1);
+  rest();
+  EXPECT_TRUE(is_searched_at_loading());
+  publish("1");
+  EXPECT_EQ(with_data(history(page_of({}, true))), Places());
+}
+
+TEST_F(ViewTest, TenTimesThePermanentRemovalsCostAtMostTwelveTimesAsMuch) {
+  std::vector<std::size_t> costs;
+  for (const Seq count : {100U, 1000U}) {
+    start_cold(drawn(2 * count));
+    for (Seq seq = 1; seq <= count; ++seq)
+      expunge(kEarlier, 2 * seq);
+    rest();
+    EXPECT_LE(compactions_.size(), 2U);
+    costs.push_back(entries_read_ + other_requests_);
+    EXPECT_EQ(with_data(history(page_of({}, true))).size(), count);
+  }
+  EXPECT_LE(costs[1], 12 * costs[0]);
+}
+
+TEST_F(ViewTest, TenTimesTheDeletionsCostAtMostTwelveTimesAsMuch) {
+  std::vector<std::size_t> costs;
+  for (const std::size_t count : {50U, 500U}) {
+    start_cold(drawn(1000));
+    std::vector<Channel> channels = {kBoard};
+    while (channels.size() < count) {
+      channels.push_back("sketch" + std::to_string(channels.size()));
+      feed(Publish{0, 1, channels.back(), "cleo", 1, "1"});
+    }
+    for (const Channel& channel : channels)
+      feed(DeleteChannel{0, 1, channel});
+    run(1000);
+    EXPECT_EQ(core_->status().channels, 1U) << "that of the deletions";
+    EXPECT_EQ(core_->status().erasing_channels, 0U);
+    EXPECT_LE(entries_read_, count) << "only the deletions themselves";
+    costs.push_back(other_requests_);
+  }
+  EXPECT_LE(costs[1], 12 * costs[0]);
 }
 
 TEST_F(ViewTest, ADrawingIsEvictedAfterAPlainReader) {
@@ -479,7 +554,7 @@ TEST_F(ViewTest, ARemovalOfStrokesThatHaveNotArrivedIsKnownAfterAnEviction) {
   start();
   subscribed({}, true);
   rest();
-  EXPECT_TRUE(std::get<LookedUp>(store_->ask(LookUp{{kBoard}})).channels.at(0).upkeep.has_duplicates);
+  EXPECT_TRUE(is_searched_at_loading());
 }
 
 TEST(RemovedSet, JoinsTheRemovalsOfOldStrokesSoThatReadersOnlyStartEarlier) {

@@ -475,9 +475,10 @@ class WithheldStrokesTest : public CompactionTest {
     return seqs;
   }
   /// The node starts with strokes of kOther up to `head`, among them a removal.
-  void restart(Seq head, const Origin& origin = kOther, bool is_changed = true) {
+  void restart(Seq head, const Origin& origin = kOther, bool is_changed = true, RangeSet forgotten = {}) {
     store::MemoryIndex index;
     index.set_head({kDrawing, origin, head, 7, 1, true}, is_changed);
+    index.set_forgotten(kDrawing, std::move(forgotten));
     CoreSettings settings = two_nodes();
     settings.keep = keep_;
     is_alone_ = false;
@@ -500,8 +501,7 @@ TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetThemFromMemory) {
 }
 
 TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesAfterItsRemovalAndARestart) {
-  restart(1, "ws8~dddddddd");
-  // The reads of compaction get no answer, so the subscription has to ask the store itself.
+  restart(1, "ws8~dddddddd", true, kFirstOfOtherForGood);
   turn({ConnOpened{1, "ann"}, Tick{}});
   run(6000);
   served({subscribe({StartAt::Kind::live, {}, 0})}, {}, kFirstOfOtherForGood);
@@ -588,7 +588,7 @@ TEST_F(WithheldStrokesTest, WithoutAHistoryASubscriberGetsNoneOfManyErasedOnes) 
 }
 
 TEST_F(WithheldStrokesTest, ANewProcessCompactsThemSoon) {
-  restart(2);
+  restart(2, kOther, true, kFirstOfOtherForGood);
   served({}, {}, kFirstOfOtherForGood);
   run(31'000);
   EXPECT_GT(asked_, 0);

@@ -204,7 +204,11 @@ TYPED_TEST(HistoryContract, EveryReadTellsWhatIsRemovedForGood) {
   ASSERT_EQ(write(this->store(), append_of({removal(2, {{7, 7}}, true)})).result, WriteResult::ok);
   const Read nothing = read_of(kDrawing, Cursor(Cursor::Map{{kA, 9}, {kB, 2}}));
   EXPECT_TRUE(core::is_forgotten(this->store().read(nothing).forgotten, kA, 7));
-  EXPECT_TRUE(core::is_forgotten(this->restarted().read(nothing).forgotten, kA, 7));
+  const auto looked_up = [](DiskStore& of) { return std::get<LookedUp>(of.ask(LookUp{{kDrawing}})).channels.at(0); };
+  EXPECT_TRUE(core::is_forgotten(looked_up(this->store()).forgotten, kA, 7));
+  DiskStore& restarted = this->restarted();
+  EXPECT_TRUE(core::is_forgotten(restarted.read(nothing).forgotten, kA, 7));
+  EXPECT_EQ(looked_up(restarted).forgotten, restarted.read(nothing).forgotten);
 }
 
 TYPED_TEST(HistoryContract, CompactionFindsAMarkWithoutARemoval) {
