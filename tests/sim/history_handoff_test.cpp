@@ -100,6 +100,16 @@ class Erasing : public Scene {
     begin_change(list);
     return finishes();
   }
+  testing::AssertionResult removes_dead(NodeIndex node) {
+    std::vector<NodeId> list = world.node(node).in_force().nodes;
+    list.erase(std::find(list.begin(), list.end(), world.node(node).id()));
+    world.switch_off(node);
+    for (const NodeId& id : list) {
+      SimNode& each = world.node(world.index_of(id));
+      each.set_copies(std::min(world.options().replicas, static_cast<unsigned>(list.size())), world.options().ack);
+    }
+    return changes_to(list);
+  }
   testing::AssertionResult replaces_disk(NodeIndex node) {
     world.node(node).crash(true);
     world.lose_disk(node);
@@ -203,6 +213,42 @@ TEST(HistoryHandoff, AHomeThatStepsDownFillsTheHolesOfOneThatStays) {
   EXPECT_TRUE(scene.is_at_all_homes());
 }
 
+TEST(HistoryHandoff, TheRemovalOfADeadHomeFillsTheHolesOfTheOthers) {
+  Erasing scene(compacting(3, 3, 2), 3);
+  const std::vector<NodeIndex> homes = scene.world.homes("drawing_0");
+  scene.leave_a_hole();
+  ASSERT_TRUE(scene.removes_dead(homes.front()));
+  EXPECT_TRUE(scene.is_at_all_homes());
+}
+
+/// Each server in turn is down while people erase. Then one server after the other dies, or loses its disk.
+TEST(HistoryHandoff, SurvivesAnySeriesOfSingleLosses) {
+  for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Random random(seed);
+    Options options = compacting(4, 2 + seed % 2, 2);
+    options.seed = seed;
+    Erasing scene(options, 4);
+    World& world = scene.world;
+    for (NodeIndex away = 0; away < 4; ++away) {
+      world.node(away).crash(false);
+      scene.erase(3, static_cast<NodeIndex>((away + random.between(1, 3)) % 4));
+      world.start();
+      world.run_for(5_s);
+    }
+    std::vector<NodeIndex> alive{0, 1, 2, 3};
+    while (alive.size() > 2) {
+      const auto victim = alive.begin() + static_cast<std::ptrdiff_t>(random.below(alive.size()));
+      const bool dies = random.chance(500);
+      ASSERT_TRUE(dies ? scene.removes_dead(*victim) : scene.replaces_disk(*victim));
+      if (dies) alive.erase(victim);
+      world.run_for(3_s);
+    }
+    for (const Erasing::Erased& drawing : scene.erased)
+      EXPECT_EQ(scene.told(alive.front(), drawing), drawing.last) << drawing.channel;
+  }
+}
+
 TEST(HistoryHandoff, SurvivesTheReplacementOfAllDisksOneAfterAnother) {
   for (const unsigned size : {2U, 4U}) {
     Erasing scene(compacting(size, 2, 2), size);
@@ -284,8 +330,26 @@ TEST(HistoryHandoff, AChangeDoesNotWaitForANodeThatHasNoRoom) {
   }
 }
 
+TEST(HistoryHandoff, AStandInCompactsOnlyWhatAQuorumOfHomesHas) {
+  Erasing scene(compacting(3, 2, 2), 3);
+  const NodeIndex stand_in = scene.non_home("drawing_0");
+  const NodeIndex first = scene.world.homes("drawing_0").front();
+  const NodeIndex second = scene.world.homes("drawing_0").back();
+  scene.world.node(second).crash(false);
+  scene.erase(1, stand_in);
+  // The second home gets its strokes from the stand-in, which nobody would refill after the loss of its disk.
+  scene.world.node(first).crash(false);
+  scene.world.node(second).start();
+  scene.world.run_for(5_s);
+  scene.world.start();
+  ASSERT_TRUE(scene.replaces_disk(stand_in));
+  ASSERT_TRUE(scene.removes_dead(first));
+  scene.world.run_for(3_s);
+  EXPECT_EQ(scene.told(second, scene.erased[0]), 3U);
+}
+
 TEST(HistoryHandoff, AStandInKeepsItsCopyAndGivesItsHistoryToAHomeWithANewDisk) {
-  Options options = compacting(3, 2, 2);
+  Options options = compacting(3, 2, 1);
   options.extra_copies_ms = 2000;
   Erasing scene(options, 3);
   const NodeIndex stand_in = scene.non_home("drawing_0");
@@ -306,7 +370,7 @@ TEST(HistoryHandoff, AStandInKeepsItsCopyAndGivesItsHistoryToAHomeWithANewDisk) 
 }
 
 TEST(HistoryHandoff, APageHasTheStrokesThatAnotherHomeHasYetToCompact) {
-  Options options = compacting(3, 2, 2);
+  Options options = compacting(3, 2, 1);
   options.compact_after_ms = 20'000;
   Erasing scene(options, 3);
   const NodeIndex stand_in = scene.non_home("drawing_0");
@@ -321,7 +385,8 @@ TEST(HistoryHandoff, APageHasTheStrokesThatAnotherHomeHasYetToCompact) {
   scene.world.run_for(5_s);
   scene.world.node(stand_in).crash(false);
   scene.world.network().heal_all();
-  scene.world.run_for(5_s);
+  ASSERT_TRUE(scene.replaces_disk(stand_in));
+  scene.world.run_for(2_s);
   ASSERT_EQ(scene.kept(first, scene.erased[0]) + scene.kept(second, scene.erased[0]), 0U);
   EXPECT_EQ(scene.told(second, scene.erased[0]), 3U);
 }

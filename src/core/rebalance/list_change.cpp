@@ -98,6 +98,8 @@ ListChange::Step ListChange::tick(bool has_clients) {
   }
   if (is_dropped_) return Step::none;
   if (cluster_.moving_to() == nullptr) return now.behind(Stage::waiting).empty() ? Step::begin_move : Step::none;
+  const std::vector<NodeIx>& peers = cluster_.peers();
+  if (std::any_of(peers.begin(), peers.end(), [&now](NodeIx peer) { return now.is_gone(peer); })) move_.fill_holes();
   const bool is_prepared = prepare_sums();
   const std::vector<NodeIx> awaited = now.behind(Stage::moved);
   // A peer may not hear a leaving node that this one hears. So a node that stays has not moved before those that leave have.

@@ -42,7 +42,8 @@ std::vector<NodeIx> Move::takers(std::uint64_t hash, bool has_history) const {
   // Without homes, a node that leaves may have the only copy.
   if (homes.empty() && !next.has(cluster_.self())) homes.push_back(next.order(hash).front());
   const std::vector<NodeIx> before = cluster_.homes(hash);
-  const bool is_compared = contains(before, cluster_.self()) && (!has_history || contains(homes, cluster_.self()));
+  const bool owes_history = has_history && (fills_holes_ || !contains(homes, cluster_.self()));
+  const bool is_compared = contains(before, cluster_.self()) && !owes_history;
   const auto needs_none = [&](NodeIx home) {
     return home == cluster_.self() || (is_compared && contains(before, home));
   };

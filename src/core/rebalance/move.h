@@ -5,8 +5,10 @@
 // Where both nodes are homes already, one comparison of anti-entropy takes the place of the offers. So channels that keep their homes stay cold.
 //
 // A channel's history follows its log. Histories are not compared, so a home that steps down gives its history to the homes that stay, too.
+// A removed node that is down cannot do that, so all homes then give their histories to each other.
 #pragma once
 
+#include <utility>
 #include <vector>
 
 #include "core/log/basics.h"
@@ -24,8 +26,13 @@ class Move : Basics {
 
   /// Call it again when a home has restarted, because that home may have a new disk.
   void begin();
+  /// A node leaves without handing off. Its history may be the second copy of erased strokes that a home has only as a gap.
+  void fill_holes() {
+    if (!std::exchange(fills_holes_, true)) begin();
+  }
   void end() {
     offering_ = {};
+    fills_holes_ = false;
   }
   /// With each tick and each answer of the index.
   void advance();
@@ -54,6 +61,7 @@ class Move : Basics {
   Offering offering_;
   MonotonicMs offered_ms_ = 0;  ///< all of them again
   AntiEntropy::QueryNumber comparison_ = 0;
+  bool fills_holes_ = false;
 };
 
 }  // namespace inkmesh::core

@@ -290,12 +290,12 @@ bool Compaction::has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) c
          std::any_of(others.begin(), others.end(), [&](NodeIx home) { return copies_.has(home, log, upto); });
 }
 
-/// A gap answers the retries of its strokes with an acknowledgement, so they need as many copies as for any other.
+/// A gap answers the retries of its strokes with an acknowledgement, so they need as many copies as for any other. Only homes count,
+/// because these copies become the history, and no other node gets its history back after it has lost its disk.
 bool Compaction::has_quorum(const ChannelLog& log, const Cursor& upto) const {
   Quorum quorum = cluster_.quorum();
-  quorum.add(cluster_.self());
   for (const NodeIx home : log.all_homes()) {
-    if (home != cluster_.self() && copies_.has(home, log, upto)) quorum.add(home);
+    if (home == cluster_.self() || copies_.has(home, log, upto)) quorum.add(home);
   }
   return log.homes.empty() || quorum.is_reached();
 }
