@@ -575,7 +575,7 @@ void Core::Parts::on(const Tick&) {
   // Before admit_clients(). A node that was ready once does not wait for its peers' strokes again.
   was_ready = was_ready || start_waits_for() == nullptr;
   deletions.tick(turn.ms() - started_ms);
-  lost_revocations.tick();
+  lost_revocations.tick([this](NodeIx peer) { return list_change.is_added_by(peer); });
   // Before anti-entropy, which waits for the searches.
   advance_passes();
   // Before anti-entropy, which may end the resync.

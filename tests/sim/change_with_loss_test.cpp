@@ -438,6 +438,33 @@ TEST(ChangeWithLoss, EmptyStoresAcknowledgeNothingUntilTheyReachAMember) {
   }
 }
 
+/// The last node may have acknowledged a revocation together with the lost disk, although the new file needs no answer from it.
+TEST(ChangeWithLoss, AnEmptyStoreAcceptsNoTokenUntilItHasHeardEnoughOfTheOldList) {
+  for (const ClusterFile after : {ClusterFile{3, 2}, ClusterFile{4, 3}}) {
+    SCOPED_TRACE(std::to_string(after.nodes) + " nodes");
+    Change change({{4, 2}, after});
+    World& world = change.world;
+    const auto accepts_tokens = [&world] { return world.node(0).core().knows_revocations(); };
+    change.lose(0, Loss::empty_disk);
+    change.interrupt(3, Outage::isolation, 10_s);
+    change.begin();
+    EXPECT_FALSE(world.run_until_true(accepts_tokens, 9_s));
+    change.finish();
+    EXPECT_TRUE(world.run_until_true(accepts_tokens, 2_s));
+  }
+}
+
+TEST(ChangeWithLoss, ANewNodeAcceptsTokensWhileItJoins) {
+  Change addition({{3, 3}, {5, 3}});
+  addition.begin();
+  addition.interrupt(4, Outage::crash, 8_s);
+  addition.world.run_for(6_s);
+  const Core& core = addition.world.node(3).core();
+  EXPECT_EQ(core.list_change().stage, ListChangeStatus::Stage::joining);
+  EXPECT_TRUE(core.knows_revocations());
+  addition.finish();
+}
+
 TEST(ChangeWithLoss, AResyncNamesTheJoiningNodeThatItWaitsFor) {
   Change addition({{2, 2}, {4, 2}});
   addition.lose(0, Loss::rollback);

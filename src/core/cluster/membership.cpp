@@ -121,8 +121,9 @@ void Membership::note_hello(NodeIx node, const Hello& hello) {
   known.profile = hello.profile;
   const std::uint64_t before = std::exchange(known.list_hash, hello.list_hash);
   if (before == hello.list_hash) return;
+  known.has_changed_list = before != 0;
   // The comparisons and handovers with the peer hold for its old list.
-  if (before != 0) begin_session(node);
+  if (known.has_changed_list) begin_session(node);
   // The peer may be about to tell this node that it joins.
   known.report_list_ms = turn_.ms() + kFollowListMs;
 }

@@ -44,6 +44,7 @@ class Membership {
     std::optional<Profile> profile;
     std::uint64_t list_hash = 0;     ///< 0: unknown
     MonotonicMs report_list_ms = 0;  ///< when its list is compared with ours for the log; 0: it was
+    bool has_changed_list = false;   ///< since this process has met it
     bool full = false;
     bool needs_resync = true;  ///< until a heartbeat says otherwise
   };

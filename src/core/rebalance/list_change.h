@@ -74,6 +74,10 @@ class ListChange : Basics {
   }
   /// The peers have this node only on their next list.
   bool joins() const;
+  /// The peer says so, or has said it before it put that list in force.
+  bool is_added_by(NodeIx peer) const {
+    return peers_[peer].receiver_joins;
+  }
   /// The next list lacks this node, and the move to it has begun or is over.
   bool leaves() const {
     return (cluster_.moving_to() != nullptr && cluster_.leaves()) || is_dropped_ || cluster_.has_left();
