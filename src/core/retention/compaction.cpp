@@ -17,8 +17,6 @@ namespace {
 
 /// Channels that are compacted at once.
 constexpr std::size_t kJobsMax = 16;
-/// Channels that are asked at once for the permanent removals of an earlier process.
-constexpr std::size_t kPermanentReadsMax = 4;
 /// The sooner time is for channels with at least so many removed strokes, and for one in so many.
 constexpr std::uint64_t kManyRemoved = 1000;
 constexpr std::uint64_t kLargePart = 4;
@@ -129,26 +127,8 @@ void Compaction::on_woken(ChannelLog& log, bool is_changed) {
   if (is_in_first_pass) log.suspect_view();
   if (log.view.has_no_history && (is_changed || is_in_first_pass)) plan_soon(log);
   if (!is_changed) return;
-  unread_.emplace_back(&log);
-  read_permanent();
-}
-
-void Compaction::read_permanent() {
-  for (; !unread_.empty() && reads_ < kPermanentReadsMax; unread_.pop_front()) {
-    ++reads_;
-    const ChannelRef log = unread_.front();
-    // Every answer tells them.
-    store_.send(Read{0, log->name, log->committed(), 1, 1, {}},
-                [this, log](const ReadDone& done) { on_permanent(*log, done.forgotten); });
-  }
-}
-
-void Compaction::on_permanent(ChannelLog& log, const RangeSet& forgotten) {
-  --reads_;
-  log.view.permanent.add_stored(log, forgotten);
-  if (removes_for_good(forgotten, kExpunged)) expunged_.emplace_back(&log);
-  if (!log.deleted() && !forgotten.empty()) plan_soon(log);
-  read_permanent();
+  if (log.view.permanent.has_expunged) expunged_.emplace_back(&log);
+  if (log.view.permanent.has_stored && !log.deleted()) plan_soon(log);
 }
 
 void Compaction::plan_soon(ChannelLog& log) {

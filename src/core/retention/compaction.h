@@ -21,7 +21,6 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -100,9 +99,6 @@ class Compaction : Basics {
     bool is_idle_checked = false;
   };
 
-  /// Starts the next reads for the permanent removals that an earlier process has stored.
-  void read_permanent();
-  void on_permanent(ChannelLog& log, const RangeSet& forgotten);
   /// Strokes were removed permanently: they leave the log and the history soon.
   void plan_soon(ChannelLog& log);
   MonotonicMs soon_ms(const ChannelLog& log) const;
@@ -159,9 +155,7 @@ class Compaction : Basics {
   DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
   DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
-  std::deque<ChannelRef> unread_;  ///< wait for read_permanent()
-  std::size_t reads_ = 0;          ///< open at the store
-  bool is_forgetting_ = false;     ///< the store is shortening the history of a channel
+  bool is_forgetting_ = false;  ///< the store is shortening the history of a channel
   std::vector<ChannelRef> idle_;
   std::vector<ChannelRef> expunged_;
   std::uint64_t removed_ = 0;
