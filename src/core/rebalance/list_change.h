@@ -74,7 +74,7 @@ class ListChange : Basics {
   }
   /// The peers have this node only on their next list.
   bool joins() const;
-  /// The peer says so, or has said it before it put that list in force.
+  /// The peer has this node only on its next list, or had it so before it put that list in force.
   bool is_added_by(NodeIx peer) const {
     return peers_[peer].receiver_joins;
   }

@@ -502,8 +502,8 @@ TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetThemFromMemory) {
 
 TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesAfterItsRemovalAndARestart) {
   restart(1, "ws8~dddddddd", true, kFirstOfOtherForGood);
-  turn({ConnOpened{1, "ann"}, Tick{}});
-  run(6000);
+  served({ConnOpened{1, "ann"}});
+  served({});
   served({subscribe({StartAt::Kind::live, {}, 0})}, {}, kFirstOfOtherForGood);
   EXPECT_EQ(served({frame_of("ws1", {StrokeRun{{of_other(1), of_other(2)}}})}), std::vector<Seq>{2});
 }
