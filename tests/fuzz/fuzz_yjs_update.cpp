@@ -143,6 +143,9 @@ void check_derived(const std::vector<SharedBytes>& updates, const Outline& all) 
   const bool each = std::all_of(all.inserted.begin(), all.inserted.end(),
                                 [&updates](const ClockRange& range) { return are_derived(updates, {range}); });
   expect(are_derived(updates, all.inserted) == each);
+  Selection for_reader;
+  for_reader.drops_derived = true;
+  expect(regular_outline(combine(updates, for_reader).front()).inserted == all.inserted);
 }
 
 }  // namespace

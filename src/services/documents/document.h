@@ -110,7 +110,7 @@ class Document {
   struct Copy {
     std::vector<SharedBytes> pieces;
     DocumentContent::Position position;
-    std::uint64_t deletions = 0;  ///< DocumentContent::deletions() then
+    bool is_for_readers = false;  ///< see yjs::Selection::drops_derived
   };
   const std::optional<Copy>& copy() const {
     return copy_;

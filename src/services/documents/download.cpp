@@ -98,8 +98,8 @@ bool Download::send_copy(const Document& document) {
   const std::optional<Document::Copy>& copy = document.copy();
   if (!copy || !lacks_all()) return false;
   if (to_.client.dialect == Dialect::request) return false;
-  if (!may_see_deleted_ && (document.rule().keep_deleted || copy->deletions != document.content().deletions()))
-    return false;
+  // Any later update may delete content of the copy, or add to a type that is deleted there.
+  if (!may_see_deleted_ && !(copy->is_for_readers && document.content().is_current(copy->position))) return false;
   if (document.content().after(copy->position).work() > kSinceBytesMax) return false;
   send(document, *copy, true);
   return true;
@@ -115,6 +115,7 @@ void Download::combine(Document& document) {
   yjs::Selection selection{
       own_.empty() ? lacks_->vector : std::make_shared<const yjs::StateVector>(yjs::united(*lacks_->vector, own_)),
       is_copy ? nullptr : known_, keeps_deleted && may_see_deleted_};
+  selection.drops_derived = !may_see_deleted_ && lacks_->arrived == 0;
   // A deletion can arrive before the content that it deletes.
   if (!may_see_deleted_ && lacks_->arrived != 0) {
     selection.deleted = std::make_shared<const yjs::Deletions>(document.content().summary().deletions().deletions);
@@ -124,9 +125,8 @@ void Download::combine(Document& document) {
   job_ = std::make_shared<bool>();
   document.worker().run(to_.client.share, work,
                         [this, job = std::weak_ptr(job_), &document, updates = std::move(updates.all), selection, size,
-                         is_copy, keeps_deleted, position = document.content().position(),
-                         deletions = document.content().deletions()]() -> DocumentResult {
-                          Document::Copy result{{}, position, deletions};
+                         is_copy, keeps_deleted, position = document.content().position()]() -> DocumentResult {
+                          Document::Copy result{{}, position, selection.drops_derived};
                           for (std::string& piece : yjs::combine(updates, selection, size))
                             result.pieces.push_back(share_bytes(std::move(piece)));
                           return [this, job, &document, result = std::move(result), is_copy, keeps_deleted] {

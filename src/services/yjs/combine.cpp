@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "services/yjs/compact.h"
+#include "services/yjs/derived_deletions.h"
 #include "services/yjs/merged_structs.h"
 #include "services/yjs/pieces.h"
 
@@ -20,9 +21,23 @@ void for_each_newer(MergedStructs& merged, const StateVector* than, Put&& put) {
   }
 }
 
+std::vector<Struct> structs_of(MergedStructs& merged, const StateVector* than) {
+  std::vector<Struct> structs;
+  if (than == nullptr || than->empty()) structs.reserve(merged.structs());
+  for_each_newer(merged, than, [&structs](const Struct& part) { structs.push_back(part); });
+  return structs;
+}
+
 void put_structs(MergedStructs& merged, const Selection& selection, PieceWriter& writer) {
   const StateVector* const than = selection.than.get();
   const auto put = [&writer](const Struct& part) { writer.add(part); };
+  if (selection.drops_derived && merged.structs() <= kPartsMax) {
+    const std::vector<Struct> structs = structs_of(merged, nullptr);
+    const Deletions deleted = with_derived(structs, merged.deletions());
+    return Compactor(deleted).add_all(structs, {}, [&](Struct part) {
+      if (than == nullptr || start_at(part, clock_of(*than, part.id.client))) put(part);
+    });
+  }
   const Deletions& deleted = selection.deleted != nullptr ? *selection.deleted : merged.deletions();
   if (selection.keeps_deleted || deleted.empty()) return for_each_newer(merged, than, put);
   Compactor compactor(deleted);
@@ -32,10 +47,7 @@ void put_structs(MergedStructs& merged, const Selection& selection, PieceWriter&
     return for_each_newer(merged, than, [&](const Struct& part) { compactor.add(part, false, put); });
   }
   // To find the type that a struct is in, all structs must be in memory.
-  std::vector<Struct> structs;
-  if (than == nullptr || than->empty()) structs.reserve(merged.structs());
-  for_each_newer(merged, than, [&structs](const Struct& part) { structs.push_back(part); });
-  compactor.add_all(structs, collected, put);
+  compactor.add_all(structs_of(merged, than), collected, put);
 }
 
 }  // namespace

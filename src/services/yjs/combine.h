@@ -23,6 +23,9 @@ struct Selection {
   SharedDeletions deleted = nullptr;
   /// Clocks that are GC in the rest of the document, sorted. Their neighbours are in deleted types too, and lose their places. Null: none
   std::shared_ptr<const ClockRanges> collected = nullptr;
+  /// Also the content that Yjs deletes by itself: see derived_deletions.h. `updates` must be the whole document. It has no effect if they
+  /// have more than kPartsMax structs
+  bool drops_derived = false;
 };
 
 /// The most that a piece has. Only a single value that is larger makes a larger piece.

@@ -68,6 +68,23 @@ class DeletedClocks {
   DeletedClocks(const std::vector<Struct>& structs, const Deletions& deletions)
       : structs_(structs), deletions_(deletions), places_(structs), values_(structs, places_), types_(structs.size()) {}
 
+  /// Yjs holds back a struct until it has all that precedes it, so such a value overwrites nothing yet.
+  Deletions all() {
+    compares_values_ = has_all_predecessors();
+    RangeCollector found;
+    for (const ClockRange& range : deletions_)
+      found.add(range);
+    for (const Struct& part : structs_) {
+      for (Id id = part.id; part.has_content() && id.clock < part.end();) {
+        const Clock end = deleted_until(id);
+        if (end == id.clock) break;
+        found.add({id, end});
+        id.clock = end;
+      }
+    }
+    return found.take();
+  }
+
   bool has(const ClockRange& range) {
     for (Id id = range.first; id.clock < range.end;) {
       const Clock end = deleted_until(id);
@@ -79,6 +96,15 @@ class DeletedClocks {
 
  private:
   enum class Type : std::uint8_t { unknown, alive, deleted };
+
+  bool has_all_predecessors() const {
+    const auto is_here = [this](const Id& id) { return places_.find(id) != Places::kNone; };
+    return std::all_of(structs_.begin(), structs_.end(), [&is_here](const Struct& part) {
+      const std::optional<Id> parent = parent_of(part);
+      return (part.id.clock == 0 || is_here({part.id.client, part.id.clock - 1})) && (!parent || is_here(*parent)) &&
+             (!part.has_left || is_here(part.left)) && (!part.has_right || is_here(part.right));
+    });
+  }
 
   /// The end of some deleted clocks that start at `id`. `id.clock`: it is not deleted.
   Clock deleted_until(const Id& id) {
@@ -97,7 +123,7 @@ class DeletedClocks {
     const std::size_t anchor = places_.anchor_of(position);
     if (anchor == Places::kNone) return id.clock;
     if (structs_[anchor].content == Content::collected) return part.end();
-    if (!structs_[anchor].has_key) return id.clock;
+    if (!structs_[anchor].has_key || !compares_values_) return id.clock;
     const Id current = values_.current(structs_[anchor]);
     return current == Id{part.id.client, part.end() - 1} ? current.clock : part.end();
   }
@@ -132,9 +158,14 @@ class DeletedClocks {
   Places places_;
   MapValues values_;
   std::vector<Type> types_;  ///< for each anchor: the type that it names, or any type around that
+  bool compares_values_ = true;
 };
 
 }  // namespace
+
+Deletions with_derived(const std::vector<Struct>& structs, const Deletions& deletions) {
+  return DeletedClocks(structs, deletions).all();
+}
 
 bool are_derived(const std::vector<SharedBytes>& updates, const Deletions& deletions) {
   if (deletions.empty()) return true;

@@ -81,6 +81,19 @@ TEST_P(Readers, GetNoDeletedContentFromTheCopyForNewcomers) {
   EXPECT_EQ(all_sent(one_, person(4)).find("xxxxx") != std::string::npos, GetParam()) << "a writer";
 }
 
+TEST_P(Readers, GetNoTextThatWasTypedIntoADeletedType) {
+  using namespace std::string_literals;
+  join(one_, kAnn);
+  // Client 1 makes a text at the key k of the map m, and deletes it. Client 2 has typed into it meanwhile.
+  edit(one_, kAnn, "\1\1\1\0\x27\1\1m\1k\2\0"s);
+  edit(one_, kAnn, yjs::write({{}, {{{1, 0}, 1}}}));
+  read(one_, kBob);
+  edit(one_, kAnn, "\1\1\2\0\4\0\1\0\5xxxxx\0"s);
+  edit(one_, kAnn, text('y', 5));
+  read(one_, kCem);
+  EXPECT_THAT(all_sent(one_, kCem), testing::AllOf(HasSubstr("yyyyy"), Not(HasSubstr("xxxxx"))));
+}
+
 TEST_P(Readers, GetNoEditWhoseContentIsDeletedWhenItArrives) {
   join(one_, kAnn);
   edit(one_, kAnn, text('y', 5));

@@ -199,6 +199,29 @@ test('deletions are derived exactly if Yjs makes them by itself', async () => {
   assert.ok(derived > rounds / 16, `${derived} deletions were made by no person`);
 });
 
+test('a reader gets the same document, and no content that Yjs deletes', async () => {
+  await forSeeds(rounds, async (seed) => {
+    const { updates, random } = editedBySeveral(seed);
+    const doc = docOf(updates);
+    for (const reader of [new Y.Doc(), docOf(updates.slice(0, updates.length >> 1))]) {
+      const sent = await tool.ask('o', [...updates, Y.encodeStateVector(reader)]);
+      assert.deepEqual(contentOf(docOf([sent], reader)), contentOf(doc), `YJS_SEED=${seed}`);
+      const deleted = Y.createDeleteSetFromStructStore(doc.store);
+      for (const { id, length, content } of Y.decodeUpdate(sent).structs) {
+        if (!content || content instanceof Y.ContentDeleted || content instanceof Y.ContentFormat) continue;
+        for (let clock = id.clock; clock < id.clock + length; ++clock)
+          assert.ok(!Y.isDeleted(deleted, Y.createID(id.client, clock)), `${id.client}:${clock}, YJS_SEED=${seed}`);
+      }
+    }
+    // While updates are missing, a value that Yjs holds back takes no other value's content away.
+    const some = updates.filter(() => random() > 0.1);
+    const early = docOf([await tool.ask('o', [...some, Y.encodeStateVector(new Y.Doc())])]);
+    const expected = docOf([await tool.ask('c', some)]);
+    assert.deepEqual(plain(early.getMap('map')), plain(expected.getMap('map')), `with gaps, YJS_SEED=${seed}`);
+    assert.deepEqual(contentOf(docOf(updates, early)), contentOf(doc), `after the gaps, YJS_SEED=${seed}`);
+  });
+});
+
 test('Yjs reads a value that is nested as deeply as a node allows', async () => {
   const nested = (levels) => (levels === 0 ? 'inside' : [nested(levels - 1)]);
   const updateWith = (levels) => {

@@ -6,6 +6,7 @@
 //     m  the updates as one, with deleted content
 //     c  the same, compacted
 //     d  the same, without what the document with the last one, a state vector, has
+//     o  the same as `d`, for one who only reads
 //     p  the updates in compacted pieces, each with its size before it. The last input is their limit: bytes and parts, as text
 //     s  what a node stores after it has merged the updates in groups, as pieces. The last input is `keep` or `drop`, for deleted content
 //     r  the receipt for one update
@@ -115,7 +116,7 @@ std::string derived_marks(const Updates& updates, const Deletions& deletions) {
 
 std::string answer(char request, Updates updates) {
   std::string last;
-  if (std::string_view("dpsrgny").find(request) != std::string_view::npos) {
+  if (std::string_view("dopsrgny").find(request) != std::string_view::npos) {
     last = *updates.back();
     updates.pop_back();
   }
@@ -124,7 +125,11 @@ std::string answer(char request, Updates updates) {
     case 'c':
       return combine(updates, {}).front();
     case 'd':
-      return combine(updates, {std::make_shared<const StateVector>(or_throw(read_state_vector(last)))}).front();
+    case 'o': {
+      Selection selection{std::make_shared<const StateVector>(or_throw(read_state_vector(last)))};
+      selection.drops_derived = request == 'o';
+      return combine(updates, selection).front();
+    }
     case 'p':
       return pieces_of(updates, last);
     case 's':
