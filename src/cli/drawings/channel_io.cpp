@@ -79,7 +79,8 @@ HttpAnswer ask(ClusterConnection& connection, const Report& report,
     if (!connection.is_open()) connection.connect();
     try {
       HttpAnswer answer = request(connection.url());
-      if ((answer.status != 429 && answer.status != 503) || Clock::now() >= deadline) return answer;
+      const bool is_busy = answer.status == 429 || answer.status == 503;
+      if (!is_busy || answer.problem() == ProblemCode::drawing_frozen || Clock::now() >= deadline) return answer;
     } catch (const std::runtime_error& error) {
       if (Clock::now() >= deadline) throw;
       report(error.what());
@@ -252,7 +253,7 @@ std::optional<OrderedPublisher::Result> OrderedPublisher::wait_for_answer(Op op)
     // An earlier run has published it, at another place of the drawing.
     if (id == op && code == "op_reused") return Result::known;
     const std::string reason = code + ": " + answer->text("message");
-    if (id != op || (code != "rate_limited" && code != "unavailable")) throw_refusal(code, reason);
+    if (id != op || !is_passing(code, answer->text("problem"))) throw_refusal(code, reason);
     pause(milliseconds(std::clamp<std::uint64_t>(answer->number("retry_ms").value_or(0), 50, 10'000)));
     if (code == "unavailable") {
       report_(reason + ". Trying another node");

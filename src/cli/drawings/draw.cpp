@@ -27,6 +27,7 @@
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
 #include "cli/drawings/import.h"
+#include "cli/drawings/refusal.h"
 #include "cli/formats/drawing.h"
 #include "cli/formats/json_file.h"
 #include "cli/formats/scene.h"
@@ -209,7 +210,7 @@ void Publisher::take(std::string_view text, Clock::time_point now) {
   if (type != "error") return;
   const std::string code = object->text("code");
   const auto refused = id ? pending_.find(*id) : pending_.end();
-  if (refused != pending_.end() && (code == "rate_limited" || code == "unavailable")) {
+  if (refused != pending_.end() && is_passing(code, object->text("problem"))) {
     const auto wait = milliseconds(std::clamp<std::uint64_t>(object->number("retry_ms").value_or(0), 50, 10'000));
     refused->second.repeat_at = now + wait;
     hold_until_ = std::max(hold_until_, now + wait);

@@ -4,6 +4,8 @@
 #include <stdexcept>
 #include <string>
 
+#include "inkmesh/problem_codes.h"
+
 namespace inkmesh::cli {
 
 /// The drawing was deleted, so repeating the command cannot help.
@@ -15,6 +17,11 @@ struct DrawingDeleted : std::runtime_error {
 [[noreturn]] inline void throw_refusal(const std::string& code, const std::string& text) {
   if (code == "deleted") throw DrawingDeleted(text);
   throw std::runtime_error(text);
+}
+
+/// True if the same request may succeed in a moment. A freeze lasts until somebody ends it.
+inline bool is_passing(const std::string& code, const std::string& problem) {
+  return (code == "rate_limited" || code == "unavailable") && problem_named(problem) != ProblemCode::drawing_frozen;
 }
 
 }  // namespace inkmesh::cli

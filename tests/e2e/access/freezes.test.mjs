@@ -1,5 +1,6 @@
 // Frozen drawings on three real nodes: every way to write is refused at every node, nothing that waits is lost, and the state lasts.
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
@@ -81,6 +82,22 @@ it('every Yjs provider keeps its edit, and sends it afterwards', async () => {
   await backEnd.unfreeze({ room });
   await until('all edits are stored', async () => (await authors()) === pages.length);
   leave(...pages);
+});
+
+it('commands end with the cause, and do not wait for the end of the freeze', async () => {
+  const channel = `drawing_${owner.prefix}commands`;
+  const [{ http }] = cluster.nodes;
+  const [file, strokes] = ['export.jsonl', 'strokes.jsonl'].map((name) => path.join(cluster.folder, name));
+  await writeFile(strokes, '1\n');
+  await backEnd.publish(channel, { points: [[1, 2]] });
+  const exported = await run(inkmesh, ['export', http, channel], { env: { INKMESH_TOKEN: owner.token } });
+  await writeFile(file, exported.stdout);
+  await backEnd.freeze(channel);
+  const env = { INKMESH_TOKEN: await editLink({ channel }) };
+  for (const args of [['clear', http, channel, '--yes'], ['import', http, channel, file], ['draw', http, channel, strokes]]) {
+    const { code, stderr } = await run(inkmesh, args, { env });
+    assert.match(`${code} ${stderr}`, /^1 .*the drawing is frozen/s, args[0]);
+  }
 });
 
 class Blocked extends WebSocket {
