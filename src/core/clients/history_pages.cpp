@@ -73,7 +73,8 @@ bool HistoryPages::waits(const PendingPage& page) const {
   const bool needs_rest =
       (page.request.start.kind == StartAt::Kind::last || !page.request.may_see_removed) && catch_up_.is_fetching(log);
   if (turn_.ms() >= page.until_ms && !needs_rest) return false;
-  return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
+  const bool can_complete = catch_up_.can_complete(log) && !log.view.search.is_damaged;
+  return can_complete ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
 
 void HistoryPages::start(PendingPage page) {

@@ -70,8 +70,8 @@ bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
   if (!log.watches_duplicates()) return true;
   // The store finds a repeated op when it commits the stroke.
   const Duplicates& found = log.view.duplicates;
-  if (may_serve(log) && log.committed().covers(heads) && found.orphans().empty() && found.clashes().empty())
-    return true;
+  const bool is_checked = may_serve(log) && !log.view.search.is_damaged && log.committed().covers(heads);
+  if (is_checked && found.orphans().empty() && found.clashes().empty()) return true;
   awaited_.emplace(&log);
   return false;
 }

@@ -344,6 +344,7 @@ void Repairs::on_read(const Record& record, const ReadDone& done) {
   if (!done.strokes.empty() && done.strokes.back()->seq >= seq) {
     turn_.log_repeated(Severity::warning, "readable again",
                        place_text(channel, origin, seq) + " is readable again: the disk had returned it wrongly");
+    logs_.at(channel).suspect_view();
     wanted_.erase(found);
     return;
   }

@@ -501,9 +501,9 @@ TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetThemFromMemory) {
 }
 
 TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesAfterItsRemovalAndARestart) {
-  restart(1, "ws8~dddddddd", true, kFirstOfOtherForGood);
-  served({ConnOpened{1, "ann"}});
-  served({});
+  restart(1, "ws8~dddddddd", false, kFirstOfOtherForGood);
+  turn({ConnOpened{1, "ann"}, Tick{}});
+  run(6000);
   served({subscribe({StartAt::Kind::live, {}, 0})}, {}, kFirstOfOtherForGood);
   EXPECT_EQ(served({frame_of("ws1", {StrokeRun{{of_other(1), of_other(2)}}})}), std::vector<Seq>{2});
 }
