@@ -105,6 +105,10 @@ sim_run(sim liar_retry 17704 1 --liar)
 sim_run(sim earlier_disk 70360 1)
 # All nodes crash just after one that still resyncs has put a shorter list in force. The operator goes back to the old file.
 sim_run(sim resync_leads 14394 1 --liar)
+# A damaged record hides the removal of a stroke that was stored twice, and a reader's cursor is past it.
+sim_run(sim damage_hides_removal 2223 1)
+# Retried replacements wait for a silent peer, and must still be answered within a second.
+sim_run(sim liar_replacement 5860 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

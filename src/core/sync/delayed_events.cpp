@@ -77,7 +77,8 @@ DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   // A channel without committed strokes has no ops in the store.
   const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
   const bool is_next = !awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event);
-  ShapeChecks::Wait shapes{turn_.ms()};
+  // A retry that comes back from its question to the peers has waited for them twice already.
+  ShapeChecks::Wait shapes{arrived != nullptr && arrived->has_asked_peers ? 0 : turn_.ms()};
   if (is_next &&
       (arrived == nullptr || (!removals_.is_needed(*log, *arrived) && shapes_.passes(*log, *arrived, shapes))))
     return {false, log};
