@@ -279,7 +279,8 @@ bool Faults::leaves_only_new_stores(NodeIndex lost) const {
     if (node == lost) continue;
     const NodeState state = world_.node(node).state();
     if (state.complete_for != 0) return false;
-    has_new = has_new || state.resync_reason == ResyncReason::new_or_lost;
+    has_new =
+        has_new || state.resync_reason == ResyncReason::new_or_lost || state.resync_reason == ResyncReason::lost_epoch;
   }
   return has_new;
 }
