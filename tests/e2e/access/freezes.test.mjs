@@ -121,6 +121,13 @@ for (const [transport, options] of [['websocket', { WebSocket }], ['http', { Web
     const acks = ['a', 'b'].map((data) => pupil.publish(channel, data).acked);
     await until('the refusal', () => pupil.state.trouble === 'drawing_frozen' && told.length === 2);
     assert.deepEqual([told, subscription.frozen, pupil.state.transport], [[true, 'task'], true, transport]);
+    const later = pupil.subscribe(channel);
+    const toldLater = [];
+    later.on('frozen', (frozen) => toldLater.push(frozen));
+    later.on('strokes', (strokes) => toldLater.push(strokes[0].data));
+    await until('a later subscription has the same', () => later.state === 'live');
+    assert.deepEqual(toldLater, [true, 'task']);
+    later.close();
     await teacher.unfreeze(channel);
     await Promise.all(acks);
     await until('all has arrived', () => told.length === 5);

@@ -208,9 +208,8 @@ export class Channel {
 
   /** @param {boolean} frozen */
   #setFrozen(frozen) {
-    if (frozen === this.frozen) return;
     this.frozen = frozen;
-    for (const member of [...this._members]) member._tell('frozen', frozen);
+    for (const member of [...this._members]) member._showFrozen();
   }
 
   #strokes(strokes) {

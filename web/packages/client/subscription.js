@@ -41,6 +41,7 @@ export class Subscription extends Emitter {
   #state;
   #complete = false;
   #hasStarted = false;
+  #frozen = false; // as in the last event
   #isAccepted = false; // a node has answered its start
   #fromBeginning = false; // request all strokes again, not only those after the cursor
   /** The list of the last `presence` event. @type {Map<string, Person> | undefined} */
@@ -221,6 +222,11 @@ export class Subscription extends Emitter {
     this.#people = people;
     const onlyIn = (a, b) => [...a].flatMap(([key, person]) => (b.has(key) ? [] : [person]));
     this._tell('presence', this.present, { joined: onlyIn(people, before), left: onlyIn(before, people) });
+  }
+
+  /** @internal */
+  _showFrozen() {
+    if (this.#frozen !== this.frozen) this._tell('frozen', (this.#frozen = this.frozen));
   }
 
   /** @internal @param {string} name @param {...any} values */
