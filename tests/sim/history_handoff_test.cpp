@@ -330,6 +330,17 @@ TEST(HistoryHandoff, AChangeDoesNotWaitForANodeThatHasNoRoom) {
   }
 }
 
+TEST(HistoryHandoff, AChangeWaitsForANodeThatHasNoRoomForAMoment) {
+  Erasing scene(compacting(2, 2, 1), 1);
+  scene.erase(3);
+  scene.begin_change(nodes(1, 2));
+  scene.world.node(1).feed(StoreFill{true});
+  scene.world.run_for(6_s);
+  scene.world.node(1).feed(StoreFill{false});
+  ASSERT_TRUE(scene.finishes());
+  EXPECT_TRUE(scene.is_at_all_homes());
+}
+
 TEST(HistoryHandoff, AStandInCompactsOnlyWhatAQuorumOfHomesHas) {
   Erasing scene(compacting(3, 2, 2), 3);
   const NodeIndex stand_in = scene.non_home("drawing_0");

@@ -15,6 +15,8 @@ constexpr std::size_t kTransfersMax = 8;
 constexpr std::size_t kTransferReadsMax = 4;
 /// The peer's write may wait for a checkpoint and for compactions.
 constexpr MonotonicMs kReceiptMs = 3 * kAnswerMs;
+/// A store that has refused one write counts as full for a moment.
+constexpr MonotonicMs kStaysFullMs = 5 * kNoSpaceMs;
 
 }  // namespace
 
@@ -101,6 +103,10 @@ void HistoryHandoff::end_page(Transfer& transfer) {
   transfer.request_ = transfer.again_ms_ = 0;
 }
 
+bool HistoryHandoff::stays_full(NodeIx peer) {
+  return turn_.ms() >= full_since_ms_.try_emplace(peer, turn_.ms()).first->second + kStaysFullMs;
+}
+
 /// Waiting would stop a change of the node list or a resync, which protect the drawings themselves.
 void HistoryHandoff::give_up(Transfer& transfer, const std::string& why) {
   transfer.is_done_ = true;
@@ -119,8 +125,9 @@ bool HistoryHandoff::on_answer(NodeIx peer, const SurveyAnswer& answer) {
     const auto* const receipt = std::get_if<HistoryReceipt>(&answer.findings);
     const State state = receipt == nullptr ? State::waiting : receipt->state;
     if (state == State::stored) {
+      full_since_ms_.erase(peer);
       end_page(*transfer);
-    } else if (state == State::full) {
+    } else if (state == State::full && stays_full(peer)) {
       give_up(*transfer, "its store is full");
     } else {
       transfer->again_ms_ = turn_.ms() + kOfferAgainMs;

@@ -4,7 +4,7 @@
 //            the peer is reachable,               a page                  stored, and there is more
 //   queued --------------------------> reading -----------> sent -------------------------------------> reading
 //            and has a free slot          |                  |  no answer, or the peer cannot take it yet: the same page again
-//                                         +------------------+---> done: the history has ended, or the peer is full or too old
+//                                         +------------------+---> done: the history has ended, or the peer stays full
 //
 // A transfer keeps only its cursor in memory, and reads a page again to repeat it.
 #pragma once
@@ -73,12 +73,15 @@ class HistoryHandoff : Basics {
   void on_read(Transfer& transfer, const ReadDone& done);
   HistoryGiven page_of(const Transfer& transfer, const ReadDone& done) const;
   void end_page(Transfer& transfer);
+  /// The peer has refused a page for lack of room.
+  bool stays_full(NodeIx peer);
   void give_up(Transfer& transfer, const std::string& why);
 
   const WitnessedTime& witnessed_;
   std::uint64_t last_request_;
-  std::map<NodeIx, Transfers> transfers_;  ///< by peer, in the order of begin(). Their owners bound them
-  std::size_t reads_ = 0;                  ///< open at the store
+  std::map<NodeIx, Transfers> transfers_;        ///< by peer, in the order of begin(). Their owners bound them
+  std::size_t reads_ = 0;                        ///< open at the store
+  std::map<NodeIx, MonotonicMs> full_since_ms_;  ///< the first refusal since the peer last stored a page
 };
 
 }  // namespace inkmesh::core
