@@ -109,6 +109,10 @@ sim_run(sim resync_leads 14394 1 --liar)
 sim_run(sim damage_hides_removal 2223 1)
 # Retried replacements wait for a silent peer, and must still be answered within a second.
 sim_run(sim liar_replacement 5860 1 --liar)
+# The store refuses the removal that completes a mark without one.
+sim_run(sim liar_refused_removal 16806 1 --liar)
+# A stroke is committed and compacted after the move has offered its drawing.
+sim_run(sim liar_move_compacts 22880 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

@@ -264,10 +264,15 @@ std::vector<NodeIx> Compaction::other_homes(const ChannelLog& log) const {
 }
 
 /// A channel with a single home, or none, has no other node that keeps it for certain.
+/// A move hands over only the history of strokes that were committed when it came to the channel. So a next home needs the others whole.
 bool Compaction::has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) const {
-  const std::vector<NodeIx> others = other_homes(log);
-  return others.empty() ||
-         std::any_of(others.begin(), others.end(), [&](NodeIx home) { return copies_.has(home, log, upto); });
+  const auto is_at_one = [&](const std::vector<NodeIx>& homes) {
+    return homes.empty() || std::any_of(homes.begin(), homes.end(), [&](NodeIx home) {
+             return home == cluster_.self() || copies_.has(home, log, upto);
+           });
+  };
+  const Layout* const next = cluster_.moving_to();
+  return is_at_one(other_homes(log)) && (next == nullptr || is_at_one(next->homes(log.hash)));
 }
 
 /// A gap answers the retries of its strokes with an acknowledgement, so they need as many copies as for any other. Only homes count,
@@ -453,6 +458,10 @@ void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
   // Perhaps no other node has a mark that lacks its removal: see add_unnamed().
   if (removes.empty() || !(removes_for_all || removes_for_good(removes))) return;
   publisher_.remove(log, removes);
+  if (event.duplicates.empty()) return;
+  // The store may refuse that removal, and only a read of the whole log finds these strokes again.
+  log.view.needs_whole_compaction = true;
+  plan(log, turn_.scaled(kCompactAgainMs));
 }
 
 }  // namespace inkmesh::core
