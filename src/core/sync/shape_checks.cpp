@@ -17,7 +17,9 @@ constexpr MonotonicMs kKeepScanMs = 1000;
 constexpr std::size_t kScanReadBytes = std::size_t{512} << 10;
 constexpr std::size_t kScanReadStrokes = 2048;
 /// How long a publish waits for peers that send nothing.
-constexpr MonotonicMs kAwaitRoundMs = 2 * kReplyMs;
+constexpr MonotonicMs kAwaitRoundMs = kReplyMs + kTickMs;
+/// A retry may then be held, and need a stand-in.
+static_assert(kAwaitRoundMs + kHoldRetryMs + kStandinMs + 2 * kTickMs < kAnswerMs);
 /// A stroke that removes more is no move of one shape.
 constexpr std::size_t kReplacedStrokesMax = 64;
 
