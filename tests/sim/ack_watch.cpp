@@ -14,6 +14,7 @@ void AckWatch::on_publish(NodeIndex node, const Publish& publish) {
   const Key key{node, nodes_[node]->starts(), publish.conn, publish.id};
   requests_[key] = Request{agenda_.now(), publish.channel, publish.client, publish.op, publish.retry, false, false};
   requests_[key].lacks_member = lacks_member(node);
+  requests_[key].list = nodes_[node]->in_force();
   agenda_.after(options_.ack_us / 2, [this, key] { check_halfway(key); });
   agenda_.after(options_.ack_us, [this, key] { check(key); });
 }
@@ -93,7 +94,7 @@ void AckWatch::check(const Key& key) {
   for (const NodeIndex helper : helpers)
     reached.push_back(nodes_[helper]->id());
   if (!is_quorum(nodes_[node]->in_force(), reached) || !is_quorum(nodes_[node]->given(), reached)) return;
-  if (request.lacks_member) return;
+  if (request.lacks_member || !is_quorum(request.list, reached)) return;
   ++due_;
   if (request.answered || request.lacks_pull || checker_.channels().at(request.channel).delete_asked) return;
   if (request.retry && (request.out_of_reach || only_elsewhere(request, node, helpers))) return;

@@ -60,6 +60,7 @@ class AckWatch {
     bool out_of_reach = false;  ///< after half of the time only unreachable nodes had the stroke
     bool lacks_pull = false;    ///< after half of the time a helper could start no pull
     bool lacks_member = false;  ///< see lacks_member()
+    NodeList list = {};         ///< in force when it came
   };
 
   void check_halfway(const Key& key);
