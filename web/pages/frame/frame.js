@@ -41,6 +41,7 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[look: {name: string, color: string}]} look The person has another name.
  * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
  * @property {[isWatching: boolean]} watching `isWatching` has changed.
+ * @property {[isReadOnly: boolean]} readOnly `isReadOnly` has changed.
  * @property {[]} done The editor should take the focus.
  * @property {[]} access `links.access` has arrived.
  * @property {[]} reconnect There is a new token in place of the refused one.
