@@ -113,6 +113,8 @@ sim_run(sim liar_replacement 5860 1 --liar)
 sim_run(sim liar_refused_removal 16806 1 --liar)
 # A stroke is committed and compacted after the move has offered its drawing.
 sim_run(sim liar_move_compacts 22880 1 --liar)
+# A pause makes a peer look distant, and a removal waits for it.
+sim_run(sim liar_distance 11569 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

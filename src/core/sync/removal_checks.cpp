@@ -122,7 +122,9 @@ void RemovalChecks::begin(ChannelLog& log, Publish& publish) {
     links_.send(peer, Fetch{log.name, logs_.own(), unused, unused});
     if (turn_.ms() < membership_.liveness(peer).doubted_ms) continue;
     insert_sorted(check.awaited, peer);
-    check.until_ms = std::max(check.until_ms, turn_.ms() + kCheckRemovalMs + membership_.delay_ms(peer));
+    // A peer that has paused can look very distant, and without its answer the removal is merely unproven.
+    const MonotonicMs wait_ms = kCheckRemovalMs + std::min(membership_.delay_ms(peer), kReplyMs);
+    check.until_ms = std::max(check.until_ms, turn_.ms() + wait_ms);
   }
 }
 
