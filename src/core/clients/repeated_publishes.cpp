@@ -119,9 +119,12 @@ void RepeatedPublishes::tick() {
   for (auto next = questions_.begin(); next != questions_.end();) {
     const auto question = next++;
     std::set<NodeIx>& asked = question->second.asked;
-    const ChannelLog& log = logs_.at(question->second.publishes.front().channel);
+    const Publish& first = question->second.publishes.front();
+    const ChannelLog& log = logs_.at(first.channel);
     for (auto peer = asked.begin(); peer != asked.end();) {
-      const bool late = turn_.ms() >= question->second.until_ms + membership_.delay_ms(*peer);
+      // The check of a removal has used up the extra time for distant peers.
+      const MonotonicMs extra_ms = first.is_removal_checked ? 0 : membership_.delay_ms(*peer);
+      const bool late = turn_.ms() >= question->second.until_ms + extra_ms;
       if (late) doubts_.doubt(*peer);
       peer = late || !may_answer(*peer, log) ? asked.erase(peer) : std::next(peer);
     }
