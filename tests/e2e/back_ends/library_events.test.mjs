@@ -180,11 +180,12 @@ describe('with real nodes', () => {
     }
     const follow = await python(test, [third.http, first.http], { secret });
     const cursor = Object.fromEntries(acks.slice(0, 3).map(({ origin, seq }) => [origin, seq]));
-    const strangers = Object.fromEntries(Array.from({ length: 15_000 }, (_, n) => [`ws9~${n}`, 0]));
+    const strangers = Object.fromEntries(Array.from({ length: 15_000 }, (_, n) => [`ws9~${n}`, 1]));
     const cases = [
       [{}, [0, 1, 2, 3, 4, 5]], [{ last: 2 }, [4, 5]], [{ last: '0' }, []], [{ live: true }, []], [{ since: acks[4].ts }, [4, 5]],
       [{ since_iso: `${new Date(Math.floor(acks[5].ts / 1000)).toISOString().slice(0, -1)}${String(acks[5].ts).slice(-3)}+00:00` }, [5]],
-      [{ cursor, last: 1 }, [3, 4, 5]], [{ cursor: {}, live: true }, [0, 1, 2, 3, 4, 5]], [{ cursor: { ...strangers, ...cursor } }, [3, 4, 5]],
+      [{ cursor, last: 1 }, [3, 4, 5]], [{ cursor: {}, live: true }, [0, 1, 2, 3, 4, 5]], [{ cursor: '{}' }, [0, 1, 2, 3, 4, 5]],
+      [{ cursor: { ...strangers, ...cursor } }, [3, 4, 5]],
     ];
     const streams = await Promise.all(cases.map(async ([start, expected]) => {
       const events = await follow('starts', start);
@@ -194,7 +195,8 @@ describe('with real nodes', () => {
     await publish(third, 'starts', 'new');
     const stored = (await third.history('starts')).strokes.find(({ data }) => data === 'new');
     for (const events of streams) assert.deepEqual((await events.take(1)).at(-1).stroke, stored);
-    await assert.rejects((await follow('starts', { cursor: { ...cursor, 'ws9~1': 1 } })).take(), { message: /strokes that the cluster has lost/ });
+    const labelled = (await third.history('starts')).cursor;
+    await assert.rejects((await follow('starts', { cursor: { ...labelled, 'ws9~1': 1 } })).take(), { message: /strokes that the cluster has lost/ });
     await assert.rejects((await follow('starts', { last: 10_001 })).take(), { code: 'bad_message', message: /last/ });
     await assert.rejects((await follow('starts', { since: Date.now() })).take(), { code: 'bad_message', message: /since/ });
   });

@@ -788,7 +788,8 @@ class _Stream:
     def _take(self, message: dict[str, Any]) -> Iterator[Event]:
         kind = message.pop("type", None)
         if kind == "subscribed":
-            if "cursor" in self._start and message.get("mode") == "full":
+            asked = self._start.get("cursor", {})
+            if message.get("mode") == "full" and any((asked if isinstance(asked, dict) else json.loads(asked)).values()):
                 raise Error("bad_message", "the cursor belongs to another channel, or has strokes that the cluster has lost. "
                             "Discard what you have read, and start again without it", 400)
             self._start = {"cursor": message["cursor"]}
