@@ -39,7 +39,7 @@ it('a seed gives the same messages at the same simulated times', async () => {
   const traceOf = async (seed) => {
     const trace = [];
     await search.play(stepsOf(seed), trace);
-    return trace.map((line) => line.replace(/drawing_\d+|\w+~identity|"(ts|token_expires_in_s|copies)":\d+/g, ''));
+    return trace.map((line) => line.replace(/drawing_\d+|[0-9a-f]{8}(~|%7E)identity|"(ts|token_expires_in_s|copies)":\d+/g, ''));
   };
   for (const seed of [1, 2, 3, 4]) assert.deepEqual(...await Promise.all([traceOf(seed), traceOf(seed)]));
 });
