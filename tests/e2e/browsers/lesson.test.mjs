@@ -147,7 +147,8 @@ function lessonOn(kind) {
     await takeName('Ben');
     await pupil.closePanel('#people');
     await draw(pupil, 'ellipse', [120, 200], FINGER);
-    await hasShapes(teacher, ...PAGES, 'ellipse');
+    // She sees a shape before it is saved, and one that is not saved yet would wait until the pens are up.
+    for (const person of [teacher, pupil]) await hasShapes(person, ...PAGES, 'ellipse');
     await pictures(`${name}-drawn`, teacher, pupil);
   });
 
