@@ -158,6 +158,18 @@ test('publishes of release 1.0.0 go out only under the name that they have', asy
   } // prettier-ignore
 });
 
+for (const owner of [undefined, 'suffix guestsuffix1']) {
+  test(`a guest's publishes ${owner ? 'with' : 'without'} an owner go out after nodes have begun to hash her name`, async () => {
+    const { storage, load } = browser();
+    await storage.put('ann', { op: 1, channel: CHANNEL, data: 'of a guest', client: 'annguestsuffix1', owner });
+    await storage.put('ann', { op: 2, channel: CHANNEL, data: 'of Bob', client: 'annbobssuffix12' });
+    const page = await load({});
+    page.network.hash = '0123456789abcdef0123';
+    await page.goOnline('guestsuffix1');
+    assert.deepEqual(unique(page.sent().map(([, data]) => data)), ['of a guest']);
+  });
+}
+
 test('a new tab sends what an open tab has parked for its person, and nothing else of that tab', async () => {
   const { storage, load } = browser();
   const release = await claimName('ann');

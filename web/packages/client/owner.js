@@ -50,7 +50,7 @@ export class Owner {
   has({ owner, client }) {
     const welcomed = this.#inkmesh._connection.welcome?.client;
     if (owner !== undefined) return owner === this.id || (welcomed && owner === this.#bySuffix(welcomed));
-    return this.#isFixed || !welcomed || [undefined, this.#inkmesh._name, welcomed].includes(client);
+    return this.#isFixed || !welcomed || [undefined, this.#bySuffix(welcomed)].includes(this.#bySuffix(client));
   }
 
   /** Without any other hint, the person is the one whose publishes wait in this tab. @param {string} id */
@@ -120,8 +120,8 @@ export class Owner {
     if (isNew) this.#inkmesh.emit('_token');
   }
 
-  /** @param {string} client */
-  #bySuffix(client) {
+  /** @param {string} [client] */
+  #bySuffix(client = '') {
     const suffix = client.slice(this.#inkmesh._name.length).slice(-12); // a guest's name is a hash, which may be longer
     return suffix ? `suffix ${suffix}` : undefined;
   }

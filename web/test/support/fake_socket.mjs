@@ -9,6 +9,7 @@ export class FakeNetwork {
     this.behaviours = new Map(); // url -> 'up' (the default), 'refuse', 'hang', 'slow' (4 s until it is open)
     this.limits = { message_bytes: 512 * 1024 };
     this.suffix = ''; // which nodes append to the client's name
+    this.hash = undefined; // which nodes show in place of a guest's name
     this.check = () => undefined; // token -> its seconds; undefined without access control; the reason if it is refused
     this.WebSocket = class extends FakeSocket {
       constructor(url, protocols) {
@@ -79,7 +80,7 @@ class FakeSocket {
   #welcome({ client, token }) {
     const seconds = this.network.check(token);
     if (typeof seconds === 'string') return this.refuse(seconds);
-    const name = client + this.network.suffix;
+    const name = (this.network.hash ?? client) + this.network.suffix;
     return this.take({
       type: 'welcome',
       node: this.nodeId,
