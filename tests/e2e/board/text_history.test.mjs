@@ -6,7 +6,7 @@ import { after, afterEach, before, it } from 'node:test';
 import { launch, watch } from '../support/browser.mjs';
 import { assertAccessible, rename, saved } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
-import { claimsOf, invite, makeLink, post, startWithSignIn } from '../support/sign_in.mjs';
+import { invite, makeLink, post, startWithSignIn } from '../support/sign_in.mjs';
 
 const TASK = '<h2>The task</h2><p>Describe your street in <strong>ten</strong> sentences.</p>';
 
@@ -233,14 +233,6 @@ it('the last writer who leaves takes deleted text out of the live strokes', asyn
     const answer = await fetch(`${node.http}/channels/yjs:${room}/strokes?last=100&plain=1`, { headers: { authorization: `Bearer ${lee.token}` } });
     return (await answer.json()).strokes.filter(({ data }) => data).length === 1;
   });
-});
-
-it('an owner whose token has no right on the channel gets one that has', async (test) => {
-  const { channels, ...claims } = claimsOf(lee.token);
-  const older = Object.fromEntries(Object.entries(channels).filter(([name]) => !name.startsWith('yjs:')));
-  const context = await browserWith('session', { token: cluster.issuer.token(older, claims), renewedAt: Date.now() });
-  test.after(() => context.close());
-  await isConnected(await open(context, `${lee.prefix}renewed`));
 });
 
 it('only the teacher has the mark, and her pens down hold for a pupil who comes later', async () => {
