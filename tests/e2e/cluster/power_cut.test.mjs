@@ -99,7 +99,8 @@ it('Socket.IO servers start, broadcast and answer requests', async (test) => {
   first.emit('event', 'hello');
   await arrived([client], 'hello');
   assert.equal((await first.fetchSockets()).length, 1);
-  assert.deepEqual(application.errors, []);
+  assert.ok(application.errors.length > 0, 'the server that is ready first reports the dead node');
+  for (const error of application.errors) assert.match(error, /has started without ws3\./);
 });
 
 it('histories are complete again once the dead server is removed', async () => {
