@@ -300,7 +300,9 @@ TEST_F(KeyForms, OnlyP256IsACurveForES256) {
     EXPECT_THAT([&] { other.token(); }, testing::ThrowsMessage<std::runtime_error>(HasSubstr(found)));
     EXPECT_EQ(verdict(TokenAlgorithm::es256, other.public_pem() + ec.public_pem(), ec.token()), "accepted");
   }
-  const std::string koblitz = replaced(curve("secp256k1").jwk(), "P-256", "secp256k1");
+  // The curve's generator. jwk() drops leading zeros, which only keys on P-256 may lack.
+  const std::string koblitz = R"({"kty":"EC","crv":"secp256k1","x":"eb5mfvncu6xVoGKVzocLBwKb_NstzijZWfKBWxb4F5g",)"
+                              R"("y":"SDradyajxGVdpPv8DhEIqP0XtEimhVQZnEfQj_sQ1Lg"})";
   EXPECT_THAT(verdict(TokenAlgorithm::es256, koblitz), HasSubstr("on the curve secp256k1"));
   EXPECT_EQ(verdict(TokenAlgorithm::es256, R"({"keys":[)" + koblitz + "," + ec.jwk() + "]}", ec.token()), "accepted");
 
