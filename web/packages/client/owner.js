@@ -48,9 +48,10 @@ export class Owner {
 
   /** @param {import('./outbox_entry.js').Entry} entry Without `owner`, its `client` may have the suffix of its owner. */
   has({ owner, client }) {
-    const welcomed = this.#inkmesh._connection.welcome?.client;
-    if (owner !== undefined) return owner === this.id || (welcomed && owner === this.#bySuffix(welcomed));
-    return this.#isFixed || !welcomed || [undefined, this.#bySuffix(welcomed)].includes(this.#bySuffix(client));
+    const { welcome } = this.#inkmesh._connection;
+    const suffix = this.#bySuffix(welcome?.client);
+    if (owner !== undefined) return owner === this.id || owner === suffix;
+    return this.#isFixed || !welcome || [undefined, suffix].includes(this.#bySuffix(client));
   }
 
   /** Without any other hint, the person is the one whose publishes wait in this tab. @param {string} id */
