@@ -181,6 +181,25 @@ for (const suffix of ['', '3k9x0v5m2qh7']) {
   });
 }
 
+test("a guest can undo a stroke that she has drawn under one name, and nodes have stored under its hash", async () => {
+  const people = new People();
+  const { room } = people;
+  room.network.suffix = '3k9x0v5m2qh7';
+  const ann = await people.join('ann');
+  await room.finish();
+  room.network.hash = '0123456789abcdef0123';
+  const lost = room.network.attempts.at(-1);
+  lost.send = () => {};
+  ann.draw({ s: 'a', v: 1 });
+  await settle();
+  lost.die(1006);
+  await room.finish();
+  assert.deepEqual(ann.strokes.map(({ client }) => client), [room.network.nameOf('ann')]); // prettier-ignore
+  assert.equal(ann.undo(), true);
+  await room.finish();
+  assert.deepEqual([seen(ann), seen(await people.join('bob'))], ['', '']);
+});
+
 test('a copy of the drawing knows which strokes are versions of one shape', async () => {
   const { room, people, ann, bob } = await pair();
   ann.replace(ann.strokes[0], { s: 'a', v: 2 });

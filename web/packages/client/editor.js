@@ -365,7 +365,10 @@ export class Editor extends Emitter {
     const drawn = strokes.filter((stroke) => 'data' in stroke);
     for (const stroke of drawn) {
       this.#prepare(stroke);
-      if (stroke.client === this.client.client) this.#endWaiting(stroke.op);
+      const own = stroke.client === this.client.client && this.#waiting.get(stroke.op);
+      if (!own) continue;
+      this.#endWaiting(own.op);
+      this.#shapes.set(own, shapeOf(stroke)); // for undo: the client may have had another name when it drew
     }
     // Own strokes whose number has arrived within a gap do not follow.
     for (const { op, ack } of this.waiting)

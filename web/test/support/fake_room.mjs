@@ -79,7 +79,7 @@ export class FakeRoom {
 
   #receive(socket, { type, id, client, cursor = {}, op, data, removes }) {
     const node = this.#nodeOf(socket);
-    if (type === 'hello') socket.client = client + this.network.suffix;
+    if (type === 'hello') socket.client = this.network.nameOf(client);
     if (type === 'subscribe') {
       const strokes = [...node.known.values()].flat().filter(({ origin, seq }) => seq > (cursor[origin] ?? 0));
       socket.subscribed = true;

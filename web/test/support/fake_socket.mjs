@@ -18,6 +18,11 @@ export class FakeNetwork {
     };
   }
 
+  /** The full name that nodes give a client. */
+  nameOf(client) {
+    return (this.hash ?? client) + this.suffix;
+  }
+
   /** The socket that was created last. */
   get last() {
     return this.attempts[this.attempts.length - 1];
@@ -80,7 +85,7 @@ class FakeSocket {
   #welcome({ client, token }) {
     const seconds = this.network.check(token);
     if (typeof seconds === 'string') return this.refuse(seconds);
-    const name = (this.network.hash ?? client) + this.network.suffix;
+    const name = this.network.nameOf(client);
     return this.take({
       type: 'welcome',
       node: this.nodeId,
