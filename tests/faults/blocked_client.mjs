@@ -1,4 +1,4 @@
-// The JavaScript library in a network that blocks WebSockets, so that it publishes and subscribes over HTTP (docs/apps/javascript.md).
+// The JavaScript library in a network that blocks WebSockets, so that it publishes and subscribes over HTTP (docs/reference/javascript.md).
 // It offers what the workload Removals uses of a RoamingClient.
 import { InkmeshClient } from '../../web/packages/client/inkmesh.js';
 import { WebSocket } from '../e2e/support/stock_clients.mjs';

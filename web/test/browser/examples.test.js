@@ -175,8 +175,8 @@ async function run(source, channel) {
   return spawn(process.execPath, [file, cluster.nodes[1].http, channel], { stdio: ['pipe', 'pipe', 'inherit'] });
 }
 
-test('the program for Node in docs/apps/javascript.md', async () => {
-  const code = (await blocks(`${docs}/apps/javascript.md`, 'js')).find((text) => text.includes("'ws'"));
+test('the program for Node in docs/reference/javascript.md', async () => {
+  const code = (await blocks(`${docs}/reference/javascript.md`, 'js')).find((text) => text.includes("'ws'"));
   const [status] = await once(await run({ contents: withNodes(code) }, 'drawing_demo'), 'close');
   assert.equal(status, 0);
   assert.deepEqual((await drawn('drawing_demo', 1)).map(({ data }) => data), [{ from: 'node' }]); // prettier-ignore
@@ -201,10 +201,10 @@ test('a back end draws over HTTP', async () => {
   assert.deepEqual(bars, [[100, 800], [140, 700], [180, 600]]); // prettier-ignore
 });
 
-test('every piece of code in docs/apps/javascript.md runs', async () => {
+test('every piece of code in docs/reference/javascript.md runs', async () => {
   const page = await open('<!doctype html>', await exported());
   await page.route('**/drawing-token', (route) => route.fulfill({ body: 'any' })); // these nodes want no token
-  const pieces = (await blocks(`${docs}/apps/javascript.md`, 'js')).filter((code) => !code.includes("'ws'"));
+  const pieces = (await blocks(`${docs}/reference/javascript.md`, 'js')).filter((code) => !code.includes("'ws'"));
   assert.ok(pieces.length > 8);
   for (const [i, code] of pieces.entries()) {
     const channel = `drawing_piece${i}`;

@@ -285,10 +285,10 @@ test('a notice is visible while a part of the drawing may be missing', async () 
   await notice.waitFor({ state: 'detached' });
 });
 
-test('the first examples of docs/apps/javascript.md work', async () => {
-  const text = await readFile(new URL('../../../docs/apps/javascript.md', import.meta.url), 'utf8');
-  const [, app] = /```html\n(.*?)```/s.exec(text);
-  const [, editing] = /```js\n(const editor.*?)```/s.exec(text);
+test('the first examples of the guide and the reference work', async () => {
+  const read = (part) => readFile(new URL(`../../../docs/${part}/javascript.md`, import.meta.url), 'utf8');
+  const [, app] = /```html\n(.*?)```/s.exec(await read('apps'));
+  const [, editing] = /```js\n(const editor.*?)```/s.exec(await read('reference'));
   const [node] = fixture.cluster.nodes;
   const ports = fixture.cluster.nodes.map(({ port }) => port).join(', ');
   const page = await fixture.newPage();
