@@ -184,7 +184,8 @@ function linksToScripts(outputs, folder) {
   const later = withImports(
     outputs,
     own,
-    (_, source) => !/\/(locales|languages)\/|qr_code|pdf\/add_pdf|list\/duplicate|browser-fs-access/.test(source),
+    (_, source) =>
+      !/\/(locales|languages)\/|qr_code|\/pdf\/(add_pdf|convert)|list\/duplicate|browser-fs-access/.test(source),
   ).filter((file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX);
   const link = (rel) => (file) =>
     `    <link rel="${rel}" href="${path.relative(folder, path.resolve(here, file))}" />\n`;

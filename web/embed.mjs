@@ -19,6 +19,8 @@ const CONTENT_TYPES = {
   '.tgz': 'application/gzip',
   '.bcmap': 'application/octet-stream',
   '.pfb': 'application/octet-stream',
+  '.icc': 'application/vnd.iccprofile',
+  '.wasm': 'application/wasm',
 };
 const COMPRESSED = new Set(['.woff2', '.tgz']);
 

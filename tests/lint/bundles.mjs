@@ -4,6 +4,8 @@
 // A use that has a fallback, or only shares its name with a new feature, belongs in harmless_uses.json.
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { OLDEST } from '../../web/browsers.mjs';
+import { OLDEST_FOR_PDF } from '../../web/pages/common/pdf/oldest_browsers.js';
 import { unsupportedScripts } from './unsupported_scripts.mjs';
 import { unsupportedStyles } from './unsupported_styles.mjs';
 
@@ -12,12 +14,13 @@ const HARMLESS = JSON.parse(await readFile(new URL('harmless_uses.json', import.
 
 async function* usesIn(file) {
   const content = await readFile(file, 'utf8');
+  const browsers = path.basename(path.dirname(file)).startsWith('pdfjs-') ? OLDEST_FOR_PDF : OLDEST;
   const parts = file.endsWith('.js')
     ? [['', 'script', content]]
     : content.matchAll(/<(script|style)\b[^>]*>(.*?)<\/\1>/gs);
   for (const [, kind, code] of parts) {
     if (kind === 'script') {
-      for (const { name, at } of unsupportedScripts(code))
+      for (const { name, at } of unsupportedScripts(code, browsers))
         yield { name, near: code.slice(Math.max(at - 90, 0), at + 50) };
     } else {
       for (const { text, line, column } of await unsupportedStyles(code, { isBuilt: true })) {

@@ -3,7 +3,6 @@
 import { createRequire } from 'node:module';
 import { parse } from 'acorn';
 import { full } from 'acorn-walk';
-import { OLDEST } from '../../web/browsers.mjs';
 
 const { api, javascript } = createRequire(import.meta.url)('@mdn/browser-compat-data');
 
@@ -12,8 +11,8 @@ const COMMON_NAMES =
   '.animation .bytes .command .drop .getHTML .getName .grow .orientation .priority .resize .take .toArray'.split(' ');
 
 /** Whether each browser has a feature: in its oldest supported version, or else in `version`. */
-function isEverywhere({ __compat: { support } }, version) {
-  return Object.entries(OLDEST).every(([browser, oldest]) =>
+function isIn(browsers, { __compat: { support } }, version) {
+  return Object.entries(browsers).every(([browser, oldest]) =>
     [support[browser.replace('ios_saf', 'safari_ios')]].flat().some(({ version_added: added, flags, prefix }) => {
       return !flags && !prefix && Number(String(added).replace('≤', '')) <= (version ?? Number(oldest));
     }),
@@ -21,7 +20,8 @@ function isEverywhere({ __compat: { support } }, version) {
 }
 
 /** Names such as `CompressionStream`, `URL.canParse` and `.toSorted`. */
-function tooNewNames() {
+function tooNewNames(browsers) {
+  const isEverywhere = (feature, version) => isIn(browsers, feature, version);
   const [old, recent] = [new Set(COMMON_NAMES), new Set()];
   const note = (name, feature) => {
     if (isEverywhere(feature)) old.add(name);
@@ -41,21 +41,21 @@ function tooNewNames() {
   return new Set([...recent].filter((name) => !old.has(name)));
 }
 
-const TOO_NEW = tooNewNames();
 const LOOKBEHIND = /\(\?<[=!]/;
 
-/** @param {string} code @returns {{name: string, at: number}[]} */
-export function unsupportedScripts(code) {
+/** @param {string} code @param {Record<string, string>} browsers Their oldest versions. @returns {{name: string, at: number}[]} */
+export function unsupportedScripts(code, browsers) {
+  const tooNew = tooNewNames(browsers);
   const found = [];
   full(parse(code, { ecmaVersion: 2022, sourceType: 'module' }), (node) => {
     const { type, object, property, computed, regex, value, end: at } = node;
     const isMember = type === 'MemberExpression' && !computed && property.type === 'Identifier';
     const names = isMember ? [`${object.name}.${property.name}`, `.${property.name}`] : [node.name];
-    const name = names.find((one) => TOO_NEW.has(one));
+    const name = names.find((one) => tooNew.has(one));
     if (name) found.push({ name, at });
     // esbuild turns such a literal into `new RegExp()`, which throws in Safari before 16.4.
     const text = regex?.pattern ?? (type === 'TemplateElement' ? value.raw : value);
-    if (typeof text === 'string' && LOOKBEHIND.test(text)) found.push({ name: 'lookbehind', at });
+    if (Number(browsers.safari) < 16.4 && typeof text === 'string' && LOOKBEHIND.test(text)) found.push({ name: 'lookbehind', at });
   });
   return found;
 }

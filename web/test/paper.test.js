@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isPdf } from '../pages/common/is_pdf.js';
-import { layOut, pixelsOf } from '../pages/board/pdf/pages.js';
+import { layOut } from '../pages/board/pdf/pages.js';
+import { pixelsOf } from '../pages/common/pdf/pixels.js';
 import { planSheets } from '../pages/board/print/sheets.js';
 import { frameOf } from '../pages/pad/whole_picture.js';
 

@@ -31,6 +31,7 @@ after(async () => {
 
 const open = (name) => teacher.show(node.http, ann.prefix + name);
 const told = (words) => teacher.page.locator('.Toast', { hasText: words }).waitFor();
+const blank = (length) => makePdf(Array.from({ length }, () => ({})));
 const isWide = ({ width, height }) => width > height;
 const filled = (id, color, place) => shape(id, { strokeColor: color, backgroundColor: color, roughness: 0, ...place });
 
@@ -96,7 +97,6 @@ it('a PDF that cannot be read, or is cancelled, adds nothing', async () => {
   await open('refused');
   const hex = (bytes) => `<${'ab'.repeat(bytes)}>`;
   const encryption = `/Encrypt << /Filter /Standard /V 1 /R 2 /P -4 /O ${hex(32)} /U ${hex(32)} >> /ID [${hex(16)} ${hex(16)}]`;
-  const blank = (length) => makePdf(Array.from({ length }, () => ({})));
   for (const [bytes, words] of [
     [Buffer.alloc(0), 'empty or damaged'],
     [makePdf([{}], { trailer: encryption }), 'needs a password'],
@@ -143,19 +143,59 @@ it('an encrypted board takes a PDF from its menu, names the pages that lack some
   assert.deepEqual(await colorsOfPages(teacher.page, [[1, 0.5, 0.5]]), [BLACK]);
 });
 
-it('"Open a file" makes a board of a PDF, even if PDF.js arrives only after a reload', async () => {
-  await teacher.context.route('**/pdfjs-*/worker.js*', (route) => route.fulfill({ status: 404 }));
-  await teacher.page.goto(`${node.http}/boards`);
-  const opener = teacher.page.getByRole('button', { name: 'Open a file' });
-  const [chooser] = await Promise.all([teacher.page.waitForEvent('filechooser'), opener.click()]);
-  await chooser.setFiles({ name: 'Sums.pdf', mimeType: 'application/pdf', buffer: makePdf([{ color: [1, 0, 0] }]) });
-  const reload = teacher.page.getByRole('button', { name: 'Reload' });
-  await reload.waitFor();
-  await teacher.context.unrouteAll();
-  await Promise.all([teacher.page.waitForEvent('load'), reload.click()]);
+it('"Open a file" makes a board only of a PDF that has been converted', async () => {
+  const { page, context } = teacher;
+  const openFile = async (buffer) => {
+    const opener = page.getByRole('button', { name: 'Open a file' });
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), opener.click()]);
+    await chooser.setFiles({ name: 'Sums.pdf', mimeType: 'application/pdf', buffer });
+  };
+  const says = (words) => page.locator('#message', { hasText: words }).waitFor();
+  const sums = makePdf([{ color: [1, 0, 0] }, {}]);
+  await context.route('**/pdfjs-*/worker.js*', (route) => route.fulfill({ status: 404 }));
+  await page.goto(`${node.http}/boards`);
+  await openFile(sums);
+  await says('cannot be loaded');
+  await context.unrouteAll();
+  await openFile(sums.subarray(0, 300));
+  await says('empty or damaged');
+  await openFile(blank(101));
+  await says('more than 100 pages');
+  await openFile(blank(100));
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  await until('its worker has ended', () => page.workers().length === 0);
+  await page.evaluate(() => delete CSS.registerProperty);
+  await openFile(sums);
+  await says('too old to add a PDF');
+  await page.reload();
+  await page.locator('a[href*="sheet"]').first().waitFor({ state: 'attached' });
+  assert.equal(await page.getByText('Sums').count(), 0);
+
+  await openFile(sums);
+  await page.waitForURL(/board=/);
   await teacher.live();
-  await teacher.holds(1);
-  assert.match(await teacher.page.title(), /^Sums(?!\.)/);
+  await teacher.holds(2);
+  await told(/blank or incomplete: 2$/);
+  assert.deepEqual(await colorsOfPages(page, [[1, 0.06, 0.06]]), [RED]);
+  assert.match(await page.title(), /^Sums(?!\.)/);
+  await teacher.saved();
+});
+
+it('a scan is decoded with WebAssembly and without, also if a node of another release answers first', async () => {
+  await open('scan');
+  // Group 4 fax: eight white lines, which `BlackIs1` turns black.
+  const fax = '/Subtype /Image /Width 8 /Height 8 /ColorSpace /DeviceGray /BitsPerComponent 1 /Filter [/ASCIIHexDecode /CCITTFaxDecode] /DecodeParms [null << /K -1 /Columns 8 /Rows 8 /BlackIs1 true >>]';
+  const page = { resources: '/XObject << /Scan 3 0 R >>', content: '500 0 0 800 0 0 cm /Scan Do' };
+  const scan = makePdf([page], { objects: [pdfStream(fax, 'ff001001>')] });
+  for (const [i, [missing, needed]] of [['jbig2.wasm', /jbig2\.wasm\?retry/], ['jbig2.wasm*', /jbig2_nowasm/]].entries()) {
+    await teacher.context.route(`**/pdfjs-*/${missing}`, (route) => route.fulfill({ status: 404 }));
+    await dropPdf(teacher.page, scan);
+    await teacher.holds(i + 1);
+    assert.deepEqual(await colorsOfPages(teacher.page, [[i + 1, 0.5, 0.5]]), [BLACK]);
+    assert.ok(requests.some((address) => needed.test(address)));
+  }
+  await teacher.context.unrouteAll();
+  assert.equal(await teacher.page.locator('.Toast').count(), 0);
   await teacher.saved();
 });
 

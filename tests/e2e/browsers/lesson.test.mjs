@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import { Key } from 'selenium-webdriver';
-import { worksheet } from '../support/pdf.mjs';
+import { canRunPdfjs } from '../../../web/pages/common/pdf/oldest_browsers.js';
+import { convertedWorksheet, worksheet } from '../support/pdf.mjs';
 import { invite } from '../support/sign_in.mjs';
 import { chooseInBoardMenu, draw, dropFile, hasShapes, saved } from './on_board.mjs';
 import { printBoard } from './printing.mjs';
@@ -136,6 +137,11 @@ function lessonOn(kind) {
     await create(kind, 'Fractions');
     await hasShapes(teacher);
     await dropFile(teacher, worksheet(), 'worksheet.pdf', 'application/pdf');
+    if (!(await teacher.run(canRunPdfjs))) {
+      await teacher.sees('.Toast', 'too old to add a PDF');
+      await hasShapes(teacher);
+      await dropFile(teacher, convertedWorksheet(), 'worksheet.excalidraw', 'application/json');
+    }
     await hasShapes(teacher, ...PAGES);
     await pictures(`${name}-worksheet`, teacher);
   });

@@ -1,4 +1,5 @@
 // Small PDFs for tests, and ways to give them to a board and to read what a page prints.
+import { layOut } from '../../../web/pages/board/pdf/pages.js';
 
 export const A4 = [595, 842];
 
@@ -61,6 +62,14 @@ export const worksheet = () =>
     { text: 'Fractions, page 2', color: [0, 1, 0], rotate: 90 },
     { text: 'Fractions, page 3', color: [0, 0, 1], size: [842, 1191] },
   ]);
+
+/** A drawing with three pages, for browsers that are too old to convert a PDF. */
+export function convertedWorksheet() {
+  const dataURL = 'data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
+  const elements = layOut(Array(3).fill({ width: 1654, height: 2339 }), 'page');
+  const files = Object.fromEntries(elements.map(({ id }) => [id, { id, mimeType: 'image/png', dataURL }]));
+  return Buffer.from(JSON.stringify({ type: 'excalidraw', elements, files }));
+}
 
 /**
  * Drops a file on a board. It does not wait for the result.

@@ -9,19 +9,22 @@ import { isPdf } from '../common/is_pdf.js';
 
 const LOADING_MS = 50; // between two looks at whether the editor has loaded
 
-/** @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api */
+/**
+ * @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api
+ * @typedef {import('../list/opened_file.js').OpenedFile} OpenedFile
+ */
 
 /**
  * What the board has already stays as it is, because people may have changed it since an earlier visit.
  *
  * @param {Api} excalidraw
- * @param {File} file
+ * @param {OpenedFile} opened
  * @param {import('../common/texts.js').Texts} texts
  * @returns {Promise<boolean>} False if the next visit must try again.
  */
-async function addMissing(excalidraw, file, texts) {
+async function addMissing(excalidraw, { file, conversion }, texts) {
   while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
-  if (await isPdf(file)) return addPdfs(excalidraw, [file], texts, 'opened');
+  if (await isPdf(file)) return addPdfs(excalidraw, [file], texts, { name: 'opened', conversion });
   const drawing = await readDrawing(file);
   if (!drawing) throw new Error(texts.notADrawing);
   const present = new Map(excalidraw.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
@@ -42,37 +45,37 @@ async function addMissing(excalidraw, file, texts) {
  * @returns {boolean} Whether a file is not stored yet.
  */
 export function useOpenedFile(channel, { excalidraw, state, readOnly, frame, texts }) {
-  const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
+  const [opened, setOpened] = useState(/** @type {OpenedFile | undefined} */ (undefined));
   const [step, setStep] = useState(/** @type {'waiting' | 'adding' | 'added'} */ ('waiting'));
   useEffect(() => {
     const { identity } = frame.credential;
     const waiting = waitingFile(channel);
-    void waiting.then((left) => left && (left.owner ?? identity) === identity && setFile(left.file));
+    void waiting.then((left) => left && (left.owner ?? identity) === identity && setOpened(left));
     frame.offerKept(async () => {
-      const { file: kept, owner } = (await waiting) ?? {};
-      if (!isOtherLink(owner, identity)) return [];
-      const rescue = () => ({ blob: kept, extension: kept.name.split('.').pop() });
-      return [{ add: async () => setFile(kept), discard: () => dropFile(channel), rescue }];
+      const kept = await waiting;
+      if (!isOtherLink(kept?.owner, identity)) return [];
+      const rescue = () => ({ blob: kept.file, extension: kept.file.name.split('.').pop() });
+      return [{ add: async () => setOpened(kept), discard: () => dropFile(channel), rescue }];
     });
   }, [channel, frame]);
 
   const mayAdd =
-    file && step === 'waiting' && excalidraw && !readOnly && ['live', 'offline'].includes(state.connection);
+    opened && step === 'waiting' && excalidraw && !readOnly && ['live', 'offline'].includes(state.connection);
   useEffect(() => {
     if (!mayAdd) return;
     setStep('adding');
-    if (!frame.title) frame.rename(titleOf(file));
-    void addMissing(excalidraw, file, texts)
+    if (!frame.title) frame.rename(titleOf(opened.file));
+    void addMissing(excalidraw, opened, texts)
       .catch(({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity }))
       .then((isDone) => isDone !== false && setStep('added'));
-  }, [mayAdd, excalidraw, file, frame, texts]);
+  }, [mayAdd, excalidraw, opened, frame, texts]);
 
-  const isStored = file && step === 'added' && state.connection === 'live' && state.waiting === 0;
+  const isStored = opened && step === 'added' && state.connection === 'live' && state.waiting === 0;
   useEffect(() => {
     if (!isStored) return;
     void dropFile(channel)
       .catch((error) => console.warn('inkmesh: the opened file stays in the browser:', error))
-      .then(() => setFile(undefined));
+      .then(() => setOpened(undefined));
   }, [isStored, channel]);
-  return file !== undefined;
+  return opened !== undefined;
 }

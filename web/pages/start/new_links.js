@@ -45,13 +45,18 @@ export class NewLinks {
     /** @param {File} file It is checked here, so that a wrong file leaves no empty board. */
     const open = async (file) => {
       say('');
-      if (!(await isPdf(file))) {
+      let conversion;
+      if (await isPdf(file)) {
+        const { convertPdf } = await import('../common/pdf/convert.js');
+        conversion = await convertPdf(file, texts).catch(() => ({ images: undefined, message: texts.partMissing }));
+        if (!conversion.images) return say(conversion.message ?? '');
+      } else {
         const { drawingOf, libraryOf, readContent } = await import('../../packages/excalidraw/drawing_file.js');
         const content = await readContent(file);
         if (!drawingOf(content)) return say(libraryOf(content) ? texts.isLibrary : texts.notADrawing);
       }
       const board = rights.newPlace('board');
-      await leaveFile(file, board);
+      await leaveFile({ file, conversion }, board);
       return location.assign(linkTo(board));
     };
     input.addEventListener('change', async () => {

@@ -12,16 +12,16 @@ import { element } from '../../common/dom.js';
  * @param {Api} api
  * @param {File[]} files
  * @param {Texts} texts
- * @param {string} [name] See addPdf().
+ * @param {Parameters<typeof import('./add_pdf.js').addPdf>[3]} [options]
  * @returns {Promise<boolean>} False if the code cannot be loaded. The page then offers to reload.
  */
-export async function addPdfs(api, files, texts, name) {
+export async function addPdfs(api, files, texts, options) {
   api.setToast(null);
   const messages = [];
   try {
     const { addPdf } = await import('./add_pdf.js');
     for (const file of files) {
-      const message = await addPdf(api, file, texts, name);
+      const message = await addPdf(api, file, texts, options);
       if (!message) continue;
       messages.push(files.length > 1 ? `${file.name}: ${message}` : message);
       api.setToast({ message: messages.join('\n'), closable: true, duration: Infinity });

@@ -1,15 +1,9 @@
 // The pages of a PDF on a board: locked images that have their number in `customData.pdfPage`.
 
-const PIXELS_PER_POINT = 200 / 72;
-/** From a little less than A4 to A3. Slides and scans often name a size that no paper has. */
-const [AREA_MIN_PX, AREA_MAX_PX] = [3e6, 8e6];
-const SIDE_MAX_PX = 8_192;
 const UNITS_PER_PIXEL = 0.72; // A4 is then as wide as a laptop's window, and the pen is fine enough to write between lines
 const GAP = 80; // between two pages
 const DISTANCE = 240; // from what the board has already
 const [MARGIN_PX, TOP_PX] = [16, 140]; // the header and the tools are above the first page
-
-/** @typedef {{width: number, height: number}} Size */
 
 /** @param {{type: string, customData?: Record<string, unknown>}} element */
 export const isPage = ({ type, customData }) => type === 'image' && Boolean(customData?.pdfPage);
@@ -23,21 +17,9 @@ export const isPage = ({ type, customData }) => type === 'image' && Boolean(cust
 export const inReadingOrder = (pages) => pages.sort((a, b) => a.x - b.x || a.y - b.y);
 
 /**
- * The size of a page's image. It fits into the canvas of every supported browser.
- *
- * @param {Size} page In points.
- * @returns {Size}
- */
-export function pixelsOf({ width, height }) {
-  const area = Math.min(Math.max(width * height * PIXELS_PER_POINT ** 2, AREA_MIN_PX), AREA_MAX_PX);
-  const scale = Math.min(Math.sqrt(area / width / height), SIDE_MAX_PX / Math.max(width, height));
-  return { width: Math.max(Math.round(width * scale), 1), height: Math.max(Math.round(height * scale), 1) };
-}
-
-/**
  * The elements of pages, one below the other. Each has the same id as its image.
  *
- * @param {Size[]} images In pixels.
+ * @param {{width: number, height: number}[]} images In pixels.
  * @param {string} name The start of the ids.
  * @param {readonly number[]} [taken] Left, top, right and bottom of what the board has already.
  */

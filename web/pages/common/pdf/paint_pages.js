@@ -1,6 +1,6 @@
 // Turns the pages of a PDF into images, one at a time.
-import { element } from '../../common/dom.js';
-import { pixelsOf } from './pages.js';
+import { element } from '../dom.js';
+import { pixelsOf } from './pixels.js';
 import { openPdf } from './pdfjs.js';
 
 export const PAGES_MAX = 100;
@@ -13,13 +13,14 @@ const EDGE = { strokeStyle: '#c8c8c8', lineWidth: 4 }; // otherwise a white page
 
 /**
  * @typedef {object} PageImage
- * @property {Blob} blob
+ * @property {string} type
+ * @property {ArrayBuffer} bytes Private windows of Safari cannot store a Blob.
  * @property {number} width
  * @property {number} height
  * @property {boolean} isDoubtful It is blank, or a part of it could not be read.
  */
 
-/** @param {keyof import('../../common/texts.js').Texts} code The text for the person. @param {unknown} [cause] */
+/** @param {keyof import('../texts.js').Texts} code The text for the person. @param {unknown} [cause] */
 const refusal = (code, cause) => Object.assign(new Error(code, { cause }), { code });
 
 /** @param {any} error Of PDF.js. @returns {never} */
@@ -59,20 +60,20 @@ export async function paintPages(file, { signal, report }) {
     signal.throwIfAborted();
     bytes += blob.size;
     if (bytes > IMAGES_BYTES_MAX) throw refusal('pdfTooLarge');
-    images.push({ blob, width, height, isDoubtful });
+    images.push({ type: blob.type, bytes: await blob.arrayBuffer(), width, height, isDoubtful });
     report(number / pdf.numPages);
     await pdf.cleanup(); // frees images and fonts, so a broken font is also reported for each page that has it
   }
   return images;
 }
 
-/** @param {import('pdfjs-dist').PDFPageProxy} page @param {CanvasRenderingContext2D} canvasContext */
-function paint(page, canvasContext) {
+/** @param {import('pdfjs-dist').PDFPageProxy} page @param {CanvasRenderingContext2D} context */
+function paint(page, context) {
   const points = page.getViewport({ scale: 1 });
   const pixels = pixelsOf(points);
-  Object.assign(canvasContext.canvas, pixels);
-  canvasContext.direction = 'ltr';
-  return page.render({ canvasContext, viewport: page.getViewport({ scale: pixels.width / points.width }) }).promise;
+  const canvas = Object.assign(context.canvas, pixels);
+  context.direction = 'ltr';
+  return page.render({ canvas, viewport: page.getViewport({ scale: pixels.width / points.width }) }).promise;
 }
 
 /** @param {CanvasRenderingContext2D} context */
