@@ -10,6 +10,7 @@ from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[1]
 INDEX = ROOT / 'docs/README.md'
+EXAMPLES = 'docs/examples/'
 ASSETS = {'assets/icon.svg': 'web/pages/board/icon.svg', 'assets/manual.css': 'docs_site/manual.css'}
 
 ENTRY = re.compile(r'^(#{2,3}) (.*)|^- \[([^]]+)\]\(([^)]+)\)', re.M)
@@ -41,6 +42,19 @@ def on_files(files: Files, config: Any) -> None:
         file = File(path, str(ROOT), config['site_dir'], config['use_directory_urls'])
         file.abs_src_path = str(ROOT / source)
         files.append(file)
+    # A browser would run an example, or download it. So each gets a page that shows it.
+    for example in sorted(path for path in (ROOT / EXAMPLES).iterdir() if path.is_file()):
+        files.remove(files.get_file_from_path(f'examples/{example.name}'))
+        file = File(f'examples/{example.name}.md', str(ROOT), config['site_dir'], config['use_directory_urls'])
+        file.abs_src_path = str(example)
+        files.append(file)
+
+
+def on_page_read_source(page: Any, **_: Any) -> str | None:
+    source = Path(page.file.abs_src_path)
+    if source.parent != ROOT / EXAMPLES:
+        return None
+    return f'# {source.name}\n\n```{source.suffix[1:].replace("mjs", "js").replace("jsx", "js")}\n{source.read_text()}```\n'
 
 
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
@@ -67,6 +81,8 @@ def link_for_site(found: re.Match[str], source: str, place: str) -> str:
     path = posixpath.normpath(posixpath.join(posixpath.dirname(source), name))
     if not path.startswith('docs/') and path not in outside_pages():
         return f'`{path}`' if text.strip('`') == path else f'{text} (`{path}` in the source code)'
+    if path.startswith(EXAMPLES):
+        path += '.md'
     return f'{image}[{text}]({posixpath.relpath(path.removeprefix("docs/"), posixpath.dirname(place) or ".")}{mark}{anchor})'
 
 

@@ -5,6 +5,7 @@ import re
 import subprocess
 import tempfile
 import unittest
+from html import unescape
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
@@ -42,8 +43,7 @@ class Site(unittest.TestCase):
         cls.addClassCleanup(temporary.cleanup)
         cls.folder = Path(temporary.name).resolve()
         subprocess.run([ROOT / 'scripts/site', cls.folder], check=True)
-        # The examples are files to download, which have their own servers.
-        cls.pages = {path: Page(path) for path in cls.folder.rglob('*.html') if path.parent.name != 'examples'}
+        cls.pages = {path: Page(path) for path in cls.folder.rglob('*.html')}
 
     def test_each_link_resolves(self) -> None:
         broken = []
@@ -70,6 +70,12 @@ class Site(unittest.TestCase):
             article = page.html.partition('<article')[2].partition('</article>')[0]
             text = re.sub(r'<code\b.*?</code>|<!--.*?-->', '', article, flags=re.S)
             self.assertEqual(re.findall(r'(?:`|\*\*|\]\(|\| ---|^ *(?:-|\d+\.) \S).*', text, re.M), [], path.name)
+
+    def test_each_example_is_shown_as_it_is_written(self) -> None:
+        for example in (path for path in (ROOT / 'docs/examples').iterdir() if path.is_file()):
+            code = self.pages[self.folder / f'examples/{example.name}.html'].html.partition('<code>')[2].partition('</code>')[0]
+            self.assertEqual(unescape(re.sub('<.*?>', '', code)).split(), example.read_text().split())
+            self.assertFalse((self.folder / 'examples' / example.name).exists())
 
     def test_the_search_has_every_page(self) -> None:
         entries = json.loads((self.folder / 'search/search_index.json').read_text())['docs']
