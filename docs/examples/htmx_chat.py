@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The back end of htmx_chat.html: INKMESH_TOKEN=... htmx_chat.py CLUSTER_URL PORT. docs/apps/htmx.md explains it.
 
-Run it in a folder where `npm install htmx.org@2 htmx-ext-sse` has put its packages.
+Run it in a folder where `npm install htmx.org@4` has put its package.
 """
 
 import html
@@ -20,14 +20,13 @@ PAGE = Path(__file__).with_suffix(".html").read_bytes().replace(b"http://127.0.0
 FILES = {
     "/": ("text/html", PAGE),
     "/htmx.js": ("text/javascript", Path("node_modules/htmx.org/dist/htmx.min.js").read_bytes()),
-    "/sse.js": ("text/javascript", Path("node_modules/htmx-ext-sse/sse.js").read_bytes()),
+    "/sse.js": ("text/javascript", Path("node_modules/htmx.org/dist/ext/hx-sse.min.js").read_bytes()),
 }
 
 
 def publish(text: str, key: str) -> bool:
     """Publishes a message as HTML, once for each key. Returns False if the cluster refuses it or does not answer."""
-    # html.escape() keeps the text from becoming markup. With an id and hx-preserve, a page shows a repeated message once.
-    item = f'<li id="m{key}" hx-preserve>{html.escape(text)}</li>'
+    item = f"<li>{html.escape(text)}</li>"  # html.escape() keeps the text from becoming markup
     request = Request(f"{CLUSTER}/channels/html_chat/strokes", json.dumps({"data": item}).encode(),
                       {"Authorization": f"Bearer {TOKEN}", "Idempotency-Key": key})
     try:
@@ -54,7 +53,7 @@ class Chat(BaseHTTPRequestHandler):
             return self.send_error(413)
         form = parse_qs(self.rfile.read(int(length)).decode(errors="replace"))
         text, key = form.get("text", [""])[0], form.get("key", [""])[0]
-        if self.path != "/" or not text or not re.fullmatch("[0-9a-f-]{36}", key):  # the key becomes part of the HTML
+        if self.path != "/" or not text or not re.fullmatch("[0-9a-f-]{36}", key):
             return self.send_error(400)
         self.send_response(200 if publish(text, key) else 503)  # after 503, the page posts the message again
         self.end_headers()

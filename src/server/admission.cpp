@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,17 +36,28 @@ bool is_method(std::string_view method) {
   return std::find(std::begin(methods), std::end(methods), method) != std::end(methods);
 }
 
+/// The headers that pages at other origins may send. Each release and extension of htmx adds some that begin with HX-, and nodes
+/// read none of those.
+std::string allowed_headers(const std::string& requested) {
+  std::string allowed =
+      "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma, "
+      "Last-Event-ID, X-Requested-With, Idempotency-Key";
+  std::istringstream names(requested);
+  for (std::string item; std::getline(names, item, ',');) {
+    const std::string_view name = trim(item);
+    const bool is_plain = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
+    if (is_plain && starts_with(name, "hx-")) allowed.append(", ").append(name);  // browsers ask in lower case
+  }
+  return allowed;
+}
+
 /// For pages that ask before they send a request with headers or a method of their own.
-HttpResponse preflight_answer() {
+HttpResponse preflight_answer(const std::string& requested_headers) {
   HttpResponse answer;
   answer.status = 204;
-  answer.headers = {
-      {"Access-Control-Allow-Methods", kMethods},
-      {"Access-Control-Allow-Headers",
-       "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma, "
-       "Last-Event-ID, X-Requested-With, Idempotency-Key, "
-       "HX-Request, HX-Trigger, HX-Trigger-Name, HX-Target, HX-Current-URL, HX-Boosted, HX-Prompt"},
-      {"Access-Control-Max-Age", "86400"}};
+  answer.headers = {{"Access-Control-Allow-Methods", kMethods},
+                    {"Access-Control-Allow-Headers", allowed_headers(requested_headers)},
+                    {"Access-Control-Max-Age", "86400"}};
   return answer;
 }
 
@@ -131,7 +143,8 @@ std::optional<HttpResponse> Admission::admit_request(HttpRequest& asked) {
   asked.vouched_user.clear();
   Route route = reader_.route();
   if (asked.method == "OPTIONS") {
-    if (!request_.get_header("Access-Control-Request-Method").empty()) return preflight_answer();
+    if (!request_.get_header("Access-Control-Request-Method").empty())
+      return preflight_answer(request_.get_header("Access-Control-Request-Headers"));
     route = route_for_options(shard_.shared().settings.routes, route);
     asked.method = route.method;
     asked.target = route.pattern;

@@ -132,7 +132,8 @@ async function typeOnBadLine(cluster, windows, channel, textOf = (data) => data)
   assert.deepEqual(strokes.sort((a, b) => a.ts - b.ts).map(({ data }) => textOf(data)), windows.expected);
 }
 
-const snippet = async () => /^```html\n(.*?)^```/ms.exec(await readFile(path.join(projectRoot, 'docs/apps/events.md'), 'utf8'))[1];
+const snippetsOf = async (name) => Array.from((await readFile(path.join(projectRoot, 'docs/apps', name), 'utf8')).matchAll(/^```html\n(.*?)^```/gms), ([, html]) => html);
+const snippet = async () => (await snippetsOf('events.md'))[0];
 
 for (const [name, read] of [['chat.html', () => readFile(example('chat.html'), 'utf8')], ['the chat of events.md', snippet]]) {
   it(`${name} keeps what is typed on a slow line and without a node`, async (test) => {
@@ -161,8 +162,20 @@ it('the chat with htmx keeps what is typed on a slow line and without a node', a
   test.after(() => backEnd.stop());
   await until('the back end serves the page', () => httpGet(origin));
   const body = new URLSearchParams({ text: 'a', key: '"><img src=x>' });
-  assert.equal((await fetch(origin, { method: 'POST', body })).status, 400, 'a key cannot become markup');
-  await typeOnBadLine(cluster, await Windows.open(test, origin), 'html_chat', (data) => data.replace(/<.*?>/g, ''));
+  assert.equal((await fetch(origin, { method: 'POST', body })).status, 400, 'a key is checked');
+  const windows = await Windows.open(test, origin);
+  await typeOnBadLine(cluster, windows, 'html_chat', (data) => data.replace(/<.*?>/g, ''));
+
+  // The manual's snippets, for htmx 4 and for htmx 2.
+  const [page] = windows.pages;
+  const [today, old] = await snippetsOf('htmx.md');
+  const scripts = ['htmx2/dist/htmx.min.js', 'htmx-ext-sse/sse.js'].map((file) => `<script src="node_modules/${file}"></script>`);
+  await page.route('**/node_modules/**', (route) => route.fulfill({ path: path.join(projectRoot, 'tests/e2e', new URL(route.request().url()).pathname) }));
+  for (const html of [today, scripts.join('') + old]) {
+    await page.goto(`${origin}/empty`);
+    await page.setContent(html.replace('http://127.0.0.1:8081', cluster.nodes[0].http));
+    await eventually('the list', async () => assert.deepEqual(await page.locator('li').allTextContents(), windows.expected));
+  }
 });
 
 it("Socket.IO's chat keeps what is typed while its server hangs and is replaced", async (test) => {
@@ -264,18 +277,17 @@ it('the chat with htmx continues when nodes are killed, and no text becomes mark
   assert.equal((await request(cluster.nodes[0], 'html_chat/strokes', { body: { data: MARKUP } })).status, 401, 'a visitor cannot bypass the back end');
   await chatWhileNodesDie(cluster, windows);
 
-  // After the balancer's 503, htmx opens a stream without an id.
-  for (const page of windows.pages) {
-    await page.evaluate(() => globalThis.addEventListener('htmx:sseError', ({ detail }) => (globalThis.hasGivenUp ||= detail.source.readyState === EventSource.CLOSED)));
-  }
+  // The balancer answers 503 to a stream that resumes, and to the first one of a page.
   await Promise.all(cluster.nodes.map((node) => node.kill()));
-  for (const page of windows.pages) await until('the EventSource has given up', () => page.evaluate(() => globalThis.hasGivenUp));
+  await windows.pages[1].reload();
+  await Promise.all(windows.pages.map((page) => page.waitForEvent('requestfailed')));
+  assert.equal(await windows.pages[1].textContent('#messages'), '');
   const removeFirst = async () => {
     const { strokes: [first] } = await pageOf(cluster.nodes[0], 'html_chat', 'last=100&plain=1');
     await publish(cluster.nodes[0], 'html_chat', { removes: removesOf(first) }, { authorization: `Bearer ${token}` });
     windows.expected.shift();
   };
-  // The new stream begins only after a removal, of which it therefore tells nothing.
+  // The streams continue only after a removal.
   let release;
   const released = new Promise((resolve) => (release = resolve));
   for (const page of windows.pages) await page.route(/\/events\?/, (route) => released.then(() => route.continue()));

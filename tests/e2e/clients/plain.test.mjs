@@ -254,14 +254,16 @@ describe('with tokens and a list of origins', () => {
   });
 
   it('only a listed origin may send credentials', async () => {
-    const preflight = (origin) => request(node, 'room/strokes', { method: 'OPTIONS', headers: { origin, 'access-control-request-method': 'POST' } });
+    const preflight = (origin, more) => request(node, 'room/strokes', { method: 'OPTIONS', headers: { origin, 'access-control-request-method': 'POST', ...more } });
     for (const [origin, expected] of [[APP, 'true'], [node.http, null], ['https://other.example', null], [`${APP}.other.example`, null], ['null', null]]) {
       const answers = [await preflight(origin), await request(node, 'room/events?plain=1', { headers: { origin } })];
       for (const target of ['events?plain=1&once=1&wait=0', 'strokes']) answers.push(await request(node, `room/${target}`, { headers: { origin, ...as('ann', 'read') } }));
       assert.deepEqual(answers.map(({ headers }) => headers.get('access-control-allow-credentials')), Array(4).fill(expected), origin);
     }
-    const allowed = (await preflight(APP)).headers.get('access-control-allow-headers').toLowerCase().split(', ');
-    for (const name of ['idempotency-key', 'hx-request', 'hx-current-url', 'hx-target', 'hx-trigger', 'hx-trigger-name']) assert.ok(allowed.includes(name), name);
+    const ofHtmx = ['hx-request', 'hx-current-url', 'hx-target', 'hx-trigger', 'hx-trigger-name', 'hx-source', 'hx-request-type', 'hx-ptag'];
+    const asked = await preflight(APP, { 'access-control-request-headers': `x-forwarded-user, ${ofHtmx},hx-a b,,` });
+    const allowed = asked.headers.get('access-control-allow-headers').toLowerCase().split(', ');
+    assert.deepEqual(allowed.slice(allowed.indexOf('idempotency-key')), ['idempotency-key', ...ofHtmx]);
   });
 });
 
