@@ -1,5 +1,6 @@
 import { Alarm } from './clock.js';
 import { isTemporary } from './errors.js';
+import { LINGER_MS, PRESENCE_KEY, Presence } from './presence.js';
 
 const REQUEST_BYTES = 1_000; // more than a request takes besides its cursor
 const REPEAT_MS = 1_000; // before the drawing is requested again
@@ -37,6 +38,8 @@ export class Channel {
   #inkmesh;
   #wantsPresence = false;
   #repeat;
+  /** Empties the list of people, unless a node sends a new one before. */
+  #outdated;
   /** The start of the request that is not answered yet, as JSON. @type {string | undefined} */
   #asked;
   /** Changes whenever the last request becomes obsolete. */
@@ -46,6 +49,8 @@ export class Channel {
   constructor(name, inkmesh) {
     this.#name = name;
     this.#inkmesh = inkmesh;
+    this._presence = new Presence(name, inkmesh);
+    this.#outdated = new Alarm(inkmesh._clock, () => this.#forgetPeople());
     this.#repeat = new Alarm(inkmesh._clock, () =>
       [this, ...this._readers].some(({ state }) => state === 'waiting') ? this._ask() : this.#askPresence(),
     );
@@ -96,12 +101,14 @@ export class Channel {
     if (refused.length || this.state === 'refused') this._ask();
   }
 
-  /** @param {boolean} isConnected */
-  _connectionChanged(isConnected) {
+  /** @param {import('./connection.js').Phase} phase */
+  _connectionChanged(phase) {
     if (this.state === 'closed' || this.state === 'deleted') return;
     this.#repeat.clear();
     this.#interrupt(true);
-    if (isConnected) this._ask();
+    if (phase === 'connected') this._ask();
+    else if (phase === 'stopped') this.#forgetPeople();
+    else if (this.total) this.#outdated.setAtMost(LINGER_MS);
   }
 
   /** @param {Subscription} member @param {boolean} wasBehind The others may be waiting behind its strokes. */
@@ -125,6 +132,7 @@ export class Channel {
     else if (type === 'deleted') this.#end(type, message);
     else if (type === 'frozen') this.#setFrozen(message.frozen);
     else if (type === 'presence') this.#presence(message);
+    else if (type === 'signal' && message.key === PRESENCE_KEY) this._presence.hear(message);
     else if (type === 'signal') for (const member of [...this._members]) member._tell(type, message);
     else if (!this.#isOpen) return;
     else if (type === 'stroke') this.#strokes([message]);
@@ -132,6 +140,7 @@ export class Channel {
     else if (type === 'live') {
       this.state = type;
       this.complete = message.complete;
+      this._presence.resume();
       for (const reader of this._readers) reader._caughtUp(message);
     }
   }
@@ -169,6 +178,7 @@ export class Channel {
     this.#repeat.clear();
     this.#forgetRequest(state);
     for (const member of [...this._members]) member._end(state, reason);
+    this.#forgetPeople();
   }
 
   /** @param {Record<string, any>} error @param {Subscription[]} [askers] The readers whose start was requested. */
@@ -246,7 +256,15 @@ export class Channel {
     for (const entry of left) people.delete(keyOf(entry));
     for (const entry of joined) people.set(keyOf(entry), entry);
     this.total = total ?? people.size;
-    for (const member of [...this._members]) member._showPeople(people);
+    if (clients) this.#outdated.clear();
+    this._presence.list([...people.values()], this.total);
+    for (const member of [...this._members]) member._showPeople(this._people);
+  }
+
+  #forgetPeople() {
+    this.#outdated.clear();
+    this._presence.forget();
+    if (this.total) this.#presence({ clients: [] });
   }
 }
 

@@ -15,6 +15,6 @@ export { InkmeshClient } from './inkmesh_client.js';
 export { Editor } from './editor.js';
 export { openIdentity, randomClient } from './identity.js';
 export { sendLeftovers } from './closed_tabs.js';
-export { open } from './open.js';
+export { connect, open } from './open.js';
 // For inkmesh-excalidraw.
 export { readClaims as _readClaims } from './claims.js';

@@ -1,6 +1,7 @@
 import { Channel } from './channel.js';
 import { Alarm, systemClock } from './clock.js';
 import { Connection } from './connection.js';
+import { Copies } from './copies.js';
 import { Emitter } from './emitter.js';
 import { FROZEN, InkmeshError, checkChannel, checkName, checkSize, isTemporary, troubleOf } from './errors.js';
 import { failOver } from './failover.js';
@@ -8,7 +9,7 @@ import { Fallback } from './fallback.js';
 import { socketOverHttp } from './http_socket.js';
 import { randomClient } from './identity.js';
 import { NodeList, httpUrl, webSocketUrl } from './node_list.js';
-import { CLIENT_OPTIONS, checkOptions } from './options.js';
+import { CLIENT_OPTIONS, EDITOR_OPTIONS, checkOptions } from './options.js';
 import { DATA_BYTES_MAX, Outbox, SLOWEST } from './outbox.js';
 import { Owner } from './owner.js';
 import { Subscription } from './subscription.js';
@@ -52,12 +53,13 @@ const HTTP_MS = 30_000; // time limit for an answer, and for each next part of i
  *     is called again later.
  *   - `error`({code, message}): a node reported an error that belongs to no request.
  *   - `storage_failed`(Error): the storage failed. Waiting publishes are lost when this page is closed.
- *   - `copy_failed`(Error): the browser cannot keep the copy of the drawing that open() has opened.
+ *   - `copy_failed`(Error): the browser cannot keep the copy of a drawing that open() has opened.
  *   - `hidden`(): the page is hidden and may end now, or the client is closed.
  *   - `violation`(object): a node broke a promise of the protocol.
  */
 export class InkmeshClient extends Emitter {
   #watch;
+  #copies;
   #learnAt;
   #isOffline = false;
   /** @type {Map<string, Channel>} */
@@ -107,8 +109,8 @@ export class InkmeshClient extends Emitter {
     ...internal
   }) {
     super();
-    const { _owner: owner, _memory: memory = storage, _loaded: loaded, ...unknown } = /** @type {any} */ (internal);
-    checkOptions({ ...unknown, stay, fallback }, CLIENT_OPTIONS);
+    const { _owner: owner, _memory: memory = storage, _loaded: loaded, _user: user } = /** @type {any} */ (internal);
+    checkOptions({ ...internal, stay, fallback }, CLIENT_OPTIONS);
     /** This client's name on strokes, signals and presence. With access control, a node makes it longer. */
     this.client = checkName(client, 52);
     /** The most bytes of `data` as JSON. */
@@ -140,6 +142,8 @@ export class InkmeshClient extends Emitter {
     this._owner = new Owner(this, owner, memory);
     /** @internal */
     this._outbox = new Outbox(this);
+    this.#copies = new Copies(this, user, memory);
+    this.on('_switched', (isOther) => isOther && this.#all.forEach(({ _presence }) => _presence.reset()));
     this.#offline = new Alarm(clock, () => {
       if (this.#reason) this.#setOffline(true);
       else this.#findReason();
@@ -188,6 +192,20 @@ export class InkmeshClient extends Emitter {
   /** The known nodes. @returns {readonly import('./node_list.js').NodeEntry[]} */
   get nodes() {
     return this._nodes.entries;
+  }
+
+  /**
+   * Opens a drawing on this connection. If the client is from connect() or open(), the browser keeps a copy of the drawing, which is
+   * here at once the next time, also when no node answers.
+   *
+   * @template [T=any] The type of the strokes' `data`.
+   * @param {string} channel
+   * @param {Omit<NonNullable<ConstructorParameters<typeof import('./editor.js').Editor>[2]>, 'copy'>} [options]
+   * @returns {Promise<import('./editor.js').Editor<T>>} Its close() leaves the connection open.
+   */
+  async open(channel, options = {}) {
+    checkOptions(options, EDITOR_OPTIONS);
+    return this.#copies.open(checkChannel(channel), options);
   }
 
   /**
@@ -555,7 +573,7 @@ export class InkmeshClient extends Emitter {
       this._token.accepted(welcome.token_expires_in_s);
       this._outbox.connected(this.state.node);
     } else this._token.stop();
-    for (const channel of this.#all) channel._connectionChanged(isConnected);
+    for (const channel of this.#all) channel._connectionChanged(phase);
     if (phase !== 'stopped') this.#learnNodes();
     if (phase === 'waiting')
       this._nodes.search(this._fetch).then((isFound) => isFound && this.emit('nodes', this.nodes));

@@ -4,6 +4,8 @@
 /** The options of InkmeshClient. */
 export const CLIENT_OPTIONS =
   'urls discover stay client name color token WebSocket fetch fallback storage dataBytesMax clock';
+/** The options of client.open(). */
+export const EDITOR_OPTIONS = 'presence prepare restore';
 
 /**
  * Throws a TypeError for an unknown option, with a known name that is near, or else with all. Names that begin with `x_`, `x-` or `_`

@@ -24,7 +24,8 @@ import { pseudonymOf } from './pseudonym.js';
 const OUTBOX = 'outbox';
 const COPIES = 'copies';
 const OWNER_KEY = 'inkmesh.owner.';
-const COPIES_MAX = 20; // drawings of all users
+const RESERVED_KEY = 'inkmesh.open';
+const COPIES_MAX = 20; // drawings of all users, and one more for each further drawing that a page has had open at once
 const READ_MS = 3_000; // some browsers never answer ...
 const WRITE_MS = 10_000; // ... or stop to answer in the middle of a session
 
@@ -46,20 +47,16 @@ export class IndexedDbStorage {
 
   /** See Owner. It must be known before the database answers. @type {string | undefined} */
   get lastOwner() {
-    try {
-      return localStorage.getItem(OWNER_KEY + pseudonymOf(this.#user)) || undefined;
-    } catch {
-      return undefined; // forbidden: then only the tab's waiting publishes tell
-    }
+    return recall(OWNER_KEY + pseudonymOf(this.#user));
   }
 
   set lastOwner(id) {
-    try {
-      if (id) localStorage.setItem(OWNER_KEY + pseudonymOf(this.#user), id);
-      else localStorage.removeItem(OWNER_KEY + pseudonymOf(this.#user));
-    } catch {
-      // as above
-    }
+    remember(OWNER_KEY + pseudonymOf(this.#user), id);
+  }
+
+  /** A page has this many drawings open, and the next one will need all their copies. @param {number} copies */
+  reserve(copies) {
+    if (copies > reserved()) remember(RESERVED_KEY, `${copies}`);
   }
 
   onLost(run) {
@@ -98,7 +95,8 @@ export class IndexedDbStorage {
       const requests = [store.get([this.#user, channel]), store.index('savedAt').getAllKeys()];
       return Promise.all(requests.map(resultOf));
     });
-    await this.#write(COPIES, (copies) => keys.slice(0, -COPIES_MAX).map((old) => copies.delete(old)));
+    const oldest = keys.slice(0, 1 - COPIES_MAX - reserved());
+    await this.#write(COPIES, (copies) => oldest.map((old) => copies.delete(old)));
     return kept && JSON.parse(kept.text);
   }
 
@@ -170,6 +168,27 @@ export class IndexedDbStorage {
     return this.#writing.written;
   }
 }
+
+/** @param {string} key @returns {string | undefined} */
+function recall(key) {
+  try {
+    return localStorage.getItem(key) || undefined;
+  } catch {
+    return undefined; // the browser forbids it, and all values have a default
+  }
+}
+
+/** @param {string} key @param {string} [value] */
+function remember(key, value) {
+  try {
+    if (value) localStorage.setItem(key, value);
+    else localStorage.removeItem(key);
+  } catch {
+    // as above
+  }
+}
+
+const reserved = () => Number(recall(RESERVED_KEY)) || 1;
 
 /** All keys that begin with these parts. */
 const under = (...key) => IDBKeyRange.bound(key, [...key, []]);

@@ -142,6 +142,11 @@ export class Subscription extends Emitter {
     this.#shared._receive(message);
   }
 
+  /** @internal For the Editor. */
+  get _presence() {
+    return this.#shared._presence;
+  }
+
   // ---- for the Channel ----------------------------------------------------------------------------------------------
 
   /** @internal */
