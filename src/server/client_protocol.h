@@ -42,6 +42,7 @@ struct ClientState {
   UserPtr user;                                  ///< from its token, or else as it says
   bool opened = false;                           ///< ConnOpened was reported
   bool is_unknown_page = false;                  ///< see access::Access
+  bool needs_refresh = false;                    ///< ClientProtocol::refresh() must be called again in a second
   /// How many back ends its address had once it was connected, see is_back_end(). 0: it is no back end.
   std::uint32_t back_ends = 0;
   /// The token of the handshake's `Authorization: Bearer`. It counts where the client sends no other one. Empty: none.

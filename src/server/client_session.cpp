@@ -153,7 +153,8 @@ void ClientSession::check_tokens(MonotonicMs now_ms) {
 
 void ClientSession::refresh_access(MonotonicMs now_ms) {
   if (!is_open()) return;
-  if (const char* const reason = protocol_.refresh(client_, now_ms - opened_ms_)) refuse(reason);
+  if (const char* const reason = protocol_.refresh(client_, now_ms - opened_ms_)) return refuse(reason);
+  if (std::exchange(client_.needs_refresh, false)) connection_.check_by(now_ms + 1'000);
 }
 
 void ClientSession::refuse(const char* reason) {

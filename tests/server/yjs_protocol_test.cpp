@@ -300,7 +300,7 @@ TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {
   RawClient one = at("/yjs");
   for (const std::string& message : {yjs::encode(yjs::TokenSent{}), kStep1, yjs::encode(yjs::Edit{kUpdate})})
     send(one, yjs::with_name("plan", message));
-  EXPECT_EQ(request<Deny>(1).rejection.code, kCloseForbidden);
+  EXPECT_EQ(request<Deny>(1).rejection.value().code, kCloseForbidden);
   request<SyncRequest>(2);
   request<DroppedEdit>(3);
 }
@@ -318,7 +318,7 @@ TEST_F(YjsProtocol, AStep1WithoutATokenIsDeniedOnlyAsTheStartOfASync) {
   request<SyncRequest>(3);
   // A provider of release 2 that has no token.
   send(one, yjs::with_name("plan", yjs::encode(yjs::AwarenessSent{yjs::write_awareness({{1, 0, "{}"}})})));
-  EXPECT_EQ(request<Deny>(4).rejection.code, kCloseForbidden);
+  EXPECT_EQ(request<Deny>(4).rejection.value().code, kCloseForbidden);
 }
 
 TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {
@@ -327,7 +327,7 @@ TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {
   RawClient one = at("/yjs");
   for (const char* const room : {"first", "second"})
     send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
-  EXPECT_THAT(request<Deny>(2).rejection.reason, ::testing::HasSubstr("limits.documents_per_connection is 1"));
+  EXPECT_THAT(request<Deny>(2).rejection.value().reason, ::testing::HasSubstr("limits.documents_per_connection is 1"));
   send(one, yjs::with_name("second", yjs::encode(yjs::Edit{kUpdate})));
   request<DroppedEdit>(3);
   send(one, yjs::with_name("first", yjs::encode(yjs::DocumentClosed{})));

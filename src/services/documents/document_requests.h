@@ -74,9 +74,9 @@ struct Admit : OfNewcomer {
 };
 /// The client may not be in the room, or not any more.
 struct Deny : OfNewcomer {
-  Rejection rejection;
+  std::optional<Rejection> rejection;  ///< none: the client is not told, because it will be asked for another token
 };
-/// The client's token has expired. Its rights stay until Admit or Deny follows, or the connection ends.
+/// The client is asked for another token. Its rights, if it has any, stay until Admit or Deny follows, or the connection ends.
 struct TokenExpired : OfDocument {};
 /// The client has left the room.
 struct CloseDocument : OfDocument {

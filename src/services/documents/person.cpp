@@ -91,6 +91,12 @@ void Person::take(const Admit& admit) {
   update_presence();
 }
 
+void Person::take(const Deny& deny) {
+  if (deny.rejection) return reject(*deny.rejection);
+  may_send_old_ = false;  // as in reject()
+  exit(false);
+}
+
 void Person::take(const TokenExpired& /*expired*/) {
   clients_.send(to_, told::TokenWanted{});
 }

@@ -79,9 +79,7 @@ class Person final : public Participant {
   // ---- from the server ----------------------------------------------------------------------------------------------
 
   void take(const Admit& admit);
-  void take(const Deny& deny) {
-    reject(deny.rejection);
-  }
+  void take(const Deny& deny);
   void take(const TokenExpired& expired);
   void take(const CloseDocument& close);
   void take(SyncRequest&& request);

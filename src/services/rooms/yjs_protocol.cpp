@@ -43,6 +43,8 @@ constexpr MonotonicMs kFirstTokenMs = 60'000;
 constexpr MonotonicMs kStartOfSyncMs = 100;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
+/// A client whose token was revoked is asked for another one after this time, because a revocation covers all tokens of its second.
+constexpr std::int64_t kSuspensionS = 2;
 /// A room that a Hocuspocus client has closed is remembered for at least this long, unless its place is needed.
 constexpr std::int64_t kClosedRoomS = 60;
 /// Rooms of one connection that wait for their first token. The node's documents do not know them, so nothing else counts their memory.
@@ -55,6 +57,7 @@ constexpr std::string_view kTokenIsRequired = "the client may not open this room
 constexpr std::string_view kAuthIsNew = "the cluster has auth now: send a token";
 constexpr std::string_view kHeaderIsStale =
     "the token of the Authorization header is not valid any more: connect again";
+constexpr std::string_view kNotRenewed = "the token is not valid any more, and no other one has come: connect again";
 constexpr std::string_view kNoToken = "no valid token has come within 60 s";
 
 /// Nothing: the address has none, or none that can be read.
@@ -85,7 +88,7 @@ Rejection not_stored(std::uint16_t code, const std::string& reason) {
 
 /// True if the client's next token is likely to be accepted.
 bool needs_new_token(std::string_view reason) {
-  return reason == access::kExpired || reason == kAuthIsNew || reason == kHeaderIsStale;
+  return reason == access::kExpired || reason == kAuthIsNew || reason == kHeaderIsStale || reason == kNotRenewed;
 }
 
 /// A client that loses its access gets the code that its next attempt would get.
@@ -118,7 +121,7 @@ struct Room {
   }
   /// The client has neither been admitted nor denied, because its token may still come.
   bool is_unanswered() const {
-    return asked_s != 0 && !may(Right::read);
+    return asked_s != 0 && suspended_s == 0 && !may(Right::read);
   }
   bool awaits_first_token() const {
     return closed_s == 0 && is_unanswered();
@@ -130,11 +133,12 @@ struct Room {
   std::string name;  ///< as the app calls it
   Channel drawing;
   access::Access access = no_access();
-  std::int64_t asked_s = 0;   ///< since when a token is awaited; 0: none is
-  bool sends_tokens = false;  ///< the client has sent one for this room, or an empty one
-  bool uses_header = false;   ///< its rights are those of YjsState::header_token
-  MonotonicMs step1_ms = 0;   ///< when the last sync step 1 came that had no token before it
-  std::int64_t closed_s = 0;  ///< when the client has closed it, see CloseDocument; 0: it is open
+  std::int64_t asked_s = 0;      ///< since when a token is awaited; 0: none is
+  std::int64_t suspended_s = 0;  ///< since when it has no rights, although the client was not denied; see suspend()
+  bool sends_tokens = false;     ///< the client has sent one for this room, or an empty one
+  bool uses_header = false;      ///< its rights are those of YjsState::header_token
+  MonotonicMs step1_ms = 0;      ///< when the last sync step 1 came that had no token before it
+  std::int64_t closed_s = 0;     ///< when the client has closed it, see CloseDocument; 0: it is open
   /// It was denied as one room too many, and does not count toward that limit. Its edits are counted, as in any denied room, because the
   /// client awaits their answers when it rejoins.
   bool is_excess = false;
@@ -222,6 +226,7 @@ class YjsProtocol : public ClientProtocol {
       if (is_overdue && answer(client, *named, take_token(client, room, std::nullopt)).close_code != 0)
         return kBusy.data();
       if (const char* const reason = has_rights && room.closed_s == 0 ? review(client, *named) : nullptr) return reason;
+      if (const char* const reason = room.suspended_s != 0 ? await_token(client, *named) : nullptr) return reason;
       watch_expiry(client, room);
     }
     return nullptr;
@@ -311,7 +316,7 @@ class YjsProtocol : public ClientProtocol {
     return reply;
   }
 
-  Reply deny(ClientState& client, NamedRoom& room, Rejection rejection) {
+  Reply deny(ClientState& client, NamedRoom& room, std::optional<Rejection> rejection) {
     room.second.access = Room::no_access();
     Deny request;
     request.rejection = std::move(rejection);
@@ -320,8 +325,26 @@ class YjsProtocol : public ClientProtocol {
 
   /// `rejection`: the result of take_token().
   Reply answer(ClientState& client, NamedRoom& room, std::optional<Rejection> rejection) {
+    room.second.asked_s = room.second.suspended_s = 0;
+    return rejection ? deny(client, room, std::move(rejection)) : admit(client, room);
+  }
+
+  /// Ends the rights in a room at once, but does not deny it yet. A user's tokens are revoked when she loses any right, and her next
+  /// token may still allow this room.
+  Reply suspend(ClientState& client, NamedRoom& room) {
     room.second.asked_s = 0;
-    return rejection ? deny(client, room, std::move(*rejection)) : admit(client, room);
+    room.second.suspended_s = wall_s();
+    return deny(client, room, std::nullopt);
+  }
+
+  /// Asks for the next token of a suspended room when that is due. The result is that of refresh().
+  const char* await_token(ClientState& client, NamedRoom& named) {
+    Room& room = named.second;
+    client.needs_refresh = true;
+    if (room.closed_s != 0 || wall_s() < room.suspended_s + kSuspensionS) return nullptr;
+    if (room.asked_s != 0) return wall_s() >= room.asked_s + kRenewalS ? kNotRenewed.data() : nullptr;
+    room.asked_s = wall_s();
+    return report(client, named, TokenExpired{}).close_code == 0 ? nullptr : kBusy.data();
   }
 
   /// The server calls refresh() when the connection's token expires. That is the first of its rooms' tokens to do so.
@@ -357,7 +380,8 @@ class YjsProtocol : public ClientProtocol {
     } else if (state_of(client).dialect == Dialect::y_websocket || reason == kAuthIsNew) {
       return reason;
     } else if (reason != access::kExpired) {
-      reply = answer(client, named, rejection_for(reason));
+      const bool has_own_token = room.sends_tokens && room.access.token != nullptr;
+      reply = has_own_token ? suspend(client, named) : answer(client, named, rejection_for(reason));
     } else if (room.asked_s == 0) {
       room.asked_s = wall_s();
       reply = report(client, named, TokenExpired{});
@@ -450,8 +474,8 @@ class YjsProtocol : public ClientProtocol {
     room.second.sends_tokens = sent.has_value();
     room.second.closed_s = 0;
     room.second.is_excess = is_excess;
-    if (is_excess) return deny(client, room, {kCloseBadRequest, too_many_rooms()});
-    const bool was_inside = room.second.may(Right::read);
+    if (is_excess) return deny(client, room, Rejection{kCloseBadRequest, too_many_rooms()});
+    const bool was_inside = room.second.may(Right::read) || room.second.suspended_s != 0;
     auto rejection = take_token(client, room.second, token);
     if (sent || !rejection || was_inside) return answer(client, room, std::move(rejection));
     if (room.second.asked_s != 0) return {};
@@ -488,7 +512,7 @@ class YjsProtocol : public ClientProtocol {
   Reply turn_away(ClientState& client, const std::string& name, std::string reason) {
     if (name.size() > kFrameBytesMax) return close_with(kCloseBadRequest, reason);
     NamedRoom room(name, Room(yjs::document_of(name)));
-    Reply reply = deny(client, room, {kCloseBadRequest, std::move(reason)});
+    Reply reply = deny(client, room, Rejection{kCloseBadRequest, std::move(reason)});
     return reply.close_code != 0 ? reply : report(client, room, CloseDocument{});
   }
 

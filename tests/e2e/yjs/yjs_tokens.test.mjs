@@ -276,18 +276,44 @@ describe('tokens of Yjs clients', () => {
       const settings = { socket, token: () => current };
       openPage(client, node, room, settings).leave();
       const page = openPage(client, node, room, settings);
-      const witness = openPage(client, node, `beside ${room}`, settings);
+      let calls = 0;
+      const witness = openPage(client, node, `beside ${room}`, { socket, token: () => ++calls && current });
       const resume = await stalled;
       await page.roundTrip();
       current = token('write');
+      const before = calls;
       await revoke(client);
-      await witness.refused(/revoked/);
+      await until('the node asks for another token', () => calls > before);
       page.write('typed');
       resume();
       await until('the connection ends', () => page.closes.length > 0);
       assert.equal(page.closes[0].code, 1013, 'the provider itself would give up only on a connection that is silent for 30 s');
       await assertTakesPart(page, owner);
       witness.leave();
+    });
+
+    itWith(HOCUSPOCUS, 'a user whose tokens are revoked because he has lost one room keeps the other one', async (client) => {
+      const [sub, kept, lost] = [`user of ${client}`, `kept ${client}`, `lost ${client}`];
+      const [owner, otherOwner] = [await ownerOf(kept), await ownerOf(lost)];
+      let rooms = { [kept]: 'write', [lost]: 'write' };
+      const settings = { socket: sharedSocket(client, node), token: () => issuer.token({}, { sub, rooms }) };
+      const [page, other] = [await openPage(client, node, kept, settings).saved(), await openPage(client, node, lost, settings).saved()];
+      const witness = await openPage('y-websocket-3.1', node, lost, { token: settings.token() }).saved();
+      rooms = { [kept]: 'write' };
+      await ask(node, '/revocations', issuer.token({ '*': 'admin' }), { sub, before: new Date().toISOString() });
+      await witness.refused(/revoked/);
+      await page.roundTrip();
+      other.write(' too late');
+      otherOwner.write(' secret');
+      page.write(' meanwhile');
+      await other.refused(/may not read/);
+      assert.deepEqual([other.text.toString(), otherOwner.text.toString()], ['plan too late', 'plan secret']);
+      // Release 2 gives up its whole socket when a room is denied.
+      if (!RENEWING.includes(client)) await page.enterAgain();
+      await owner.shows('plan meanwhile');
+      await assertTakesPart(page, owner);
+      assert.deepEqual([page.refusals, RENEWING.includes(client) ? page.closes : []], [[], []]);
+      leave(other, otherOwner, witness);
     });
 
     itWith(ALL_CLIENTS, 'a back end sends its token as Authorization: Bearer', async (client) => {

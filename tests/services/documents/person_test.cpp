@@ -25,7 +25,7 @@ class PersonTest : public DocumentsTest {
  protected:
   void deny() {
     auto request = newcomer<Deny>(kAnn, kName);
-    request.rejection = {kCloseExpired, "the token has expired"};
+    request.rejection = Rejection{kCloseExpired, "the token has expired"};
     ask(one_, request);
   }
   void ann_syncs(yjs::StateVector vector = {}) {
