@@ -332,12 +332,15 @@ void Presence::answer_requests(const ChannelLog& log, Followed& followed) {
   followed.requests.erase(followed.requests.begin(), followed.requests.begin() + static_cast<std::ptrdiff_t>(answered));
 }
 
-/// Named clients stay named while they are present. Free places go to others, in order.
+/// Named clients stay named while they are present. Free places go to others, in order. One with another name leaves and joins.
 void Presence::update_named(const ChannelLog& log, Followed& followed) {
   std::vector<ClientAt> left;
   std::vector<ClientAt> stayed;
-  for (ClientAt& who : followed.named)
-    (followed.counts.count(who) == 0 ? left : stayed).push_back(std::move(who));
+  for (std::size_t i = 0; i < followed.named.size(); ++i) {
+    const auto count = followed.counts.find(followed.named[i]);
+    const bool stays = count != followed.counts.end() && same(count->second.user, followed.named_as[i]);
+    (stays ? stayed : left).push_back(std::move(followed.named[i]));
+  }
   std::vector<ClientAt> joined;
   const std::size_t places = std::min(kNamedMax, followed.counts.size()) - stayed.size();
   for (auto next = followed.counts.begin(); joined.size() < places; ++next) {
@@ -347,6 +350,9 @@ void Presence::update_named(const ChannelLog& log, Followed& followed) {
   std::merge(stayed.begin(), stayed.end(), joined.begin(), joined.end(), std::back_inserter(followed.named));
   const bool same_total = std::exchange(followed.total, followed.counts.size()) == followed.counts.size();
   if (left.empty() && joined.empty() && same_total) return;
+  followed.named_as.clear();
+  for (const ClientAt& who : followed.named)
+    followed.named_as.push_back(followed.counts.at(who).user);
   followed.last_answer.reset();
   if (followed.watchers.empty()) return;
   turn_.emit(SendPresenceChange{std::make_shared<const std::vector<ConnId>>(followed.watchers), log.name,

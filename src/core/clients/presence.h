@@ -86,8 +86,9 @@ class Presence : Basics {
     MonotonicMs look_ms = 0;  ///< its entry in looks_; 0: none
     MonotonicMs look_until_ms = 0;
     // What clients are told.
-    std::vector<ConnId> watchers;  ///< ascending
-    std::vector<ClientAt> named;   ///< what they know: ascending, at most kNamedMax
+    std::vector<ConnId> watchers;   ///< ascending
+    std::vector<ClientAt> named;    ///< what they know: ascending, at most kNamedMax
+    std::vector<UserPtr> named_as;  ///< for each of `named`
     std::size_t total = 0;
     MonotonicMs tell_ms = 0;                                ///< the next change is not told before
     std::weak_ptr<const std::vector<Present>> last_answer;  ///< `named`, while it is being sent

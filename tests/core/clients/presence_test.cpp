@@ -78,6 +78,25 @@ TEST(Presence, AnswersShareOneListUntilSomethingChanges) {
   EXPECT_EQ(lists[0]->front().client, "ann");
 }
 
+TEST(Presence, ANewNameIsToldAlthoughTheClientNeverLeft) {
+  IndexedCore core(two_nodes(), {});
+  start(core);
+  const Now now{1000, 1'000'000};
+  const auto bob = [&](ConnId conn, const std::string& name) {
+    ConnOpened opened{conn, "bob"};
+    opened.user = std::make_shared<const User>(User{"", name, ""});
+    return all<SendPresenceChange>(turn_of(core, now, {opened, Subscribe{conn, 1, "drawing", {}}}));
+  };
+  bob(2, "Bob");
+  turn_of(core, now, {ConnOpened{1, "ann"}, Subscribe{1, 1, "drawing", {}}, PresenceRequest{1, 2, "drawing"}});
+  EXPECT_TRUE(bob(3, "Bob").empty());
+  const auto changes = bob(4, "Robert");
+  ASSERT_EQ(changes.size(), 1U);
+  ASSERT_EQ(changes[0].joined.size(), 1U);
+  EXPECT_EQ(changes[0].joined[0].user->name, "Robert");
+  EXPECT_EQ(changes[0].left.size(), 1U);
+}
+
 TEST(Presence, AnswersThatDoNotFitIntoATurnFollowAtOnce) {
   IndexedCore core(two_nodes(), {});
   start(core);
