@@ -1,9 +1,9 @@
 // What open() keeps in the browser.
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { open } from '../packages/client/inkmesh.js';
+import { connect, open } from '../packages/client/inkmesh.js';
 import { FakeClock, settle } from './support/fake_clock.mjs';
-import { FakeBrowser } from './support/fake_indexed_db.mjs';
+import { FakeBrowser, webStorageOf } from './support/fake_indexed_db.mjs';
 import { FakeNetwork } from './support/fake_socket.mjs';
 
 const CHANNEL = 'drawing_a';
@@ -26,8 +26,9 @@ const rest = async () => {
 };
 
 /** The node sends its whole drawing, or what follows the cursor. */
-function answer(socket, ...data) {
-  const [{ id, cursor = {} }] = socket.of('subscribe');
+const answer = (socket, ...data) => answerTo(socket, socket.of('subscribe')[0], data);
+
+function answerTo(socket, { id, channel, cursor = {} }, data) {
   const strokes = data.map((one, i) => ({
     origin: 'ws1~a',
     seq: i + 1,
@@ -36,10 +37,10 @@ function answer(socket, ...data) {
     op: i + 1,
     data: one,
   }));
-  socket.take({ type: 'subscribed', id, channel: CHANNEL, mode: cursor['ws1~a'] ? 'delta' : 'full', cursor });
+  socket.take({ type: 'subscribed', id, channel, mode: cursor['ws1~a'] ? 'delta' : 'full', cursor });
   const fresh = strokes.filter(({ seq }) => seq > (cursor['ws1~a'] ?? 0));
-  if (fresh.length) socket.take({ type: 'strokes', channel: CHANNEL, strokes: fresh });
-  socket.take({ type: 'live', channel: CHANNEL, cursor: {}, complete: true });
+  if (fresh.length) socket.take({ type: 'strokes', channel, strokes: fresh });
+  socket.take({ type: 'live', channel, cursor: {}, complete: true });
 }
 
 for (const event of ['arrived', 'changed']) {
@@ -162,4 +163,72 @@ test('100 strokes and their acknowledgements are two transactions of the databas
   await rest();
   assert.deepEqual([browser.stores.outbox.size, browser.transactions], [0, 2]);
   drawing.client.close();
+});
+
+test('one connection opens 25 boards, and the next page shows them all offline, with the changes that wait', async (t) => {
+  Object.defineProperty(globalThis, 'localStorage', { value: webStorageOf(new Map()), configurable: true });
+  t.after(() => delete globalThis.localStorage);
+  const channels = Array.from({ length: 25 }, (_, i) => `board_${i}`);
+  const client = await connect(options);
+  const boards = await Promise.all(channels.map((channel) => client.open(channel)));
+  await rest();
+  assert.equal(network.attempts.length, 1);
+  for (const request of network.last.of('subscribe')) answerTo(network.last, request, [request.channel]);
+  await rest();
+  network.kill(URL);
+  for (const board of boards) board.draw('offline');
+  client.close();
+  await rest();
+  const again = await connect(options);
+  for (const channel of channels) assert.deepEqual(dataOf(await again.open(channel)), [channel, 'offline']);
+  again.close();
+});
+
+test('a board that is open already, or was just closed, opens with its newest strokes', async () => {
+  const client = await connect(options);
+  const first = await client.open(CHANNEL);
+  await rest();
+  answer(network.last, 'a', 'b');
+  await rest();
+  const second = await client.open(CHANNEL);
+  assert.deepEqual(dataOf(second), ['a', 'b']);
+  for (const editor of [first, second]) editor.close();
+  assert.deepEqual(dataOf(await client.open(CHANNEL)), ['a', 'b']);
+  assert.equal(client.state.phase, 'connected');
+  await assert.rejects(client.open(CHANNEL, { user: 'ann' }), /unknown option user/);
+  await assert.rejects(client.open('no channel'), { code: 'bad_channel' });
+  await assert.rejects(connect({ ...options, presence: true }), /unknown option presence/);
+  client.close();
+});
+
+test('connect() alone sends what several closed tabs have left', async () => {
+  for (const tab of ['one', 'two', 'three'])
+    browser.stores.outbox.set(JSON.stringify(['', tab, 5]), { op: 5, channel: `drawing_${tab}`, data: tab });
+  const client = await connect(options);
+  const sent = new Set();
+  for (let round = 0; round < 4; ++round) {
+    await rest();
+    for (const socket of network.open) {
+      for (const { id, channel, data } of socket.of('publish')) {
+        sent.add(`${socket.of('hello')[0].client} ${data}`);
+        socket.take({ type: 'ack', id, channel, origin: 'ws1~a', seq: 1, ts: 1, copies: 2 });
+      }
+    }
+  }
+  assert.deepEqual([...sent].sort(), ['one one', 'three three', 'two two']);
+  client.close();
+});
+
+test("after another person has logged in, a board opens without the first one's copy", async () => {
+  const tokenOf = (sub) => `x.${Buffer.from(JSON.stringify({ sub })).toString('base64url')}.x`;
+  const client = await connect({ ...options, user: 'ann', token: tokenOf('ann') });
+  const first = await client.open(CHANNEL);
+  await rest();
+  answer(network.last, 'private');
+  await rest();
+  first.close();
+  const opening = client.open(CHANNEL);
+  client.setToken(tokenOf('bob'));
+  assert.deepEqual([dataOf(await opening), dataOf(await client.open(CHANNEL))], [[], []]);
+  client.close();
 });

@@ -259,6 +259,7 @@ test('a new token with fewer rights ends a subscription, one with more opens it 
   const subscription = client.subscribe(CHANNEL);
   const refused = [];
   subscription.on('refused', ({ message }) => refused.push(message));
+  client.setToken(issuer('fewer'));
   await settle();
   network.last.take({ type: 'error', code: 'forbidden', channel: CHANNEL, message: 'may not read' });
   await settle();

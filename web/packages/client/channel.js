@@ -32,6 +32,8 @@ export class Channel {
   total = 0;
   /** The number of subscriptions that are not closed. Those without a listener are only counted, because programs discard them. */
   _users = 0;
+  /** The token's `_calls` when the application last asked for the channel. */
+  _calls = 0;
   /** The subscriptions that read or have a listener, the oldest first. @type {Set<Subscription>} */
   _members = new Set();
   #name;
@@ -81,11 +83,11 @@ export class Channel {
     this.#asked = text;
     this.state = 'waiting';
     const request = ++this.#requests;
-    this.#inkmesh._request({ type: 'subscribe', channel: this.#name, ...start }, (answer) => {
+    this.#inkmesh._request({ type: 'subscribe', channel: this.#name, ...start }, (answer, grant) => {
       if (request !== this.#requests) return;
       this.#asked = undefined;
       const askers = this._readers.filter((reader) => JSON.stringify(this.#startOf(reader)) === text);
-      if (answer.type === 'error') this.#failed(answer, askers);
+      if (answer.type === 'error') this.#failed(answer, askers, grant);
       else this.#subscribed(answer, start.cursor, askers);
     });
   }
@@ -94,11 +96,16 @@ export class Channel {
     this.#repeat.setAtMost(REPEAT_MS);
   }
 
+  /** The application asks for the channel, for which it may have a new right. */
+  _want() {
+    this._calls = this.#inkmesh._token._calls;
+  }
+
   /** A new token may allow more than the last one. */
   _askRefused() {
     const refused = [...this._members].filter(({ state }) => state === 'refused');
     for (const member of refused) member._wait(true);
-    if (refused.length || this.state === 'refused') this._ask();
+    if (refused.length || /refused|waiting/.test(this.state)) this._ask();
   }
 
   /** @param {import('./connection.js').Phase} phase */
@@ -181,12 +188,18 @@ export class Channel {
     this.#forgetPeople();
   }
 
-  /** @param {Record<string, any>} error @param {Subscription[]} [askers] The readers whose start was requested. */
-  #failed(error, askers = []) {
+  /**
+   * @param {Record<string, any>} error
+   * @param {Subscription[]} [askers] The readers whose start was requested.
+   * @param {import('./token.js').Grant} [grant] Under which the request was sent.
+   */
+  #failed(error, askers = [], grant) {
     const { code } = error;
     if (isTemporary(code)) {
       this.#repeat.set(error.retry_ms ?? REPEAT_MS);
       if (!this.#isOpen) this.#interrupt();
+    } else if (code === 'forbidden' && this.#inkmesh._token.widen(this.#name, this._calls, grant)) {
+      this.#interrupt();
     } else if (code === 'bad_message' && askers.length && askers.length < this._users) {
       // An invalid start is no concern of the others.
       for (const reader of askers) reader._end('refused', error);

@@ -82,8 +82,8 @@ export class InkmeshClient extends Emitter {
    *     at the same time. A random name by default.
    * @param {string} [options.name] The name of the person, for presence. With tokens, the token's name counts.
    * @param {string} [options.color] The person's colour, `#rrggbb`.
-   * @param {string | (() => string | undefined | Promise<string | undefined>)} [options.token] A function is called before a
-   *     token is needed, and again before it expires.
+   * @param {string | import('./token.js').TokenFunction} [options.token] A function is called before a token is needed, before it
+   *     expires, and when it lacks a right.
    * @param {new (url: string, protocols?: string[]) => any} [options.WebSocket]
    * @param {typeof globalThis.fetch} [options.fetch]
    * @param {boolean} [options.fallback] Whether to use HTTP while WebSockets are blocked. By default it is on, unless `WebSocket` is a
@@ -109,7 +109,7 @@ export class InkmeshClient extends Emitter {
     ...internal
   }) {
     super();
-    const { _owner: owner, _memory: memory = storage, _loaded: loaded, _user: user } = /** @type {any} */ (internal);
+    const { _owner, _memory = storage, _loaded, _user, _first } = /** @type {any} */ (internal);
     checkOptions({ ...internal, stay, fallback }, CLIENT_OPTIONS);
     /** This client's name on strokes, signals and presence. With access control, a node makes it longer. */
     this.client = checkName(client, 52);
@@ -137,19 +137,19 @@ export class InkmeshClient extends Emitter {
     /** @internal */
     this._fallback = new Fallback(this, fallback !== false && socketOverHttp(WebSocket, { fetch, clock }, fallback));
     /** @internal */
-    this._token = new TokenSource(token, this);
+    this._token = new TokenSource(token, this, _first);
     /** @internal Our pages know the person, and name her in the option `_owner`. */
-    this._owner = new Owner(this, owner, memory);
+    this._owner = new Owner(this, _owner, _memory);
     /** @internal */
     this._outbox = new Outbox(this);
-    this.#copies = new Copies(this, user, memory);
+    this.#copies = new Copies(this, _user, _memory);
     this.on('_switched', (isOther) => isOther && this.#all.forEach(({ _presence }) => _presence.reset()));
     this.#offline = new Alarm(clock, () => {
       if (this.#reason) this.#setOffline(true);
       else this.#findReason();
     });
     /** Resolves when the waiting publishes of an earlier page with this client name are loaded. @type {Promise<void>} */
-    this.ready = this._outbox.load(loaded);
+    this.ready = this._outbox.load(_loaded);
     this.connect();
   }
 
@@ -343,7 +343,7 @@ export class InkmeshClient extends Emitter {
    * Uses another token, for example after a login. The connection stays open, unless the token is that of another person. Waiting
    * publishes of the last person stay in the storage until she is back.
    *
-   * @param {string | (() => string | undefined | Promise<string | undefined>)} [token]
+   * @param {string | import('./token.js').TokenFunction} [token]
    */
   setToken(token) {
     this._token.replace(token);
@@ -378,7 +378,7 @@ export class InkmeshClient extends Emitter {
    * @returns {Promise<void>}
    */
   async deleteChannel(channel) {
-    await this.#http(pathOf(channel), () => {}, 0, { method: 'DELETE' });
+    await this.#call(channel, '', () => {}, { method: 'DELETE' });
   }
 
   /**
@@ -389,12 +389,12 @@ export class InkmeshClient extends Emitter {
    * @returns {Promise<void>}
    */
   async freeze(channel) {
-    await this.#http(`${pathOf(channel)}/freeze`, json, 0, { method: 'POST' });
+    await this.#call(channel, '/freeze', json, { method: 'POST' });
   }
 
   /** @param {string} channel @returns {Promise<void>} */
   async unfreeze(channel) {
-    await this.#http(`${pathOf(channel)}/unfreeze`, json, 0, { method: 'POST' });
+    await this.#call(channel, '/unfreeze', json, { method: 'POST' });
   }
 
   /**
@@ -405,7 +405,7 @@ export class InkmeshClient extends Emitter {
    * @returns {Promise<string>} Its SHA-256 in hex, for download().
    */
   async upload(channel, blob) {
-    return (await this.#http(`${pathOf(channel)}/files`, json, blob.size, { method: 'POST', body: blob })).file;
+    return (await this.#call(channel, '/files', json, { method: 'POST', body: blob })).file;
   }
 
   /**
@@ -414,7 +414,7 @@ export class InkmeshClient extends Emitter {
    * @returns {Promise<Blob>}
    */
   async download(channel, hash) {
-    return this.#http(`${pathOf(channel)}/files/${hash}`, (answer) => answer.blob());
+    return this.#call(channel, `/files/${hash}`, (answer) => answer.blob());
   }
 
   /**
@@ -435,7 +435,7 @@ export class InkmeshClient extends Emitter {
     for (;;) {
       const start = cursor ? { cursor: JSON.stringify(cursor) } : { last: `${last}` };
       const query = new URLSearchParams({ ...start, ...(removed && { removed: '1' }) });
-      const page = await this.#http(`${pathOf(channel)}/strokes?${query}`, json);
+      const page = await this.#call(channel, `/strokes?${query}`, json);
       yield page.strokes;
       if (!page.more) return { complete: page.complete };
       ({ cursor } = page);
@@ -455,7 +455,7 @@ export class InkmeshClient extends Emitter {
     checkOptions(options, 'last before');
     let { last, before } = options;
     const query = new URLSearchParams({ last: `${last}`, ...(before ? { before } : { plain: '1' }) });
-    const page = await this.#http(`${pathOf(channel)}/strokes?${query}`, json);
+    const page = await this.#call(channel, `/strokes?${query}`, json);
     last -= page.strokes.length;
     if (!(page.before && last > 0)) return page;
     const earlier = await this.page(channel, { last, before: page.before }); // nodes may send short pages
@@ -464,17 +464,38 @@ export class InkmeshClient extends Emitter {
   }
 
   /**
+   * As #http(), for a channel. If the token is refused or lacks a right, the request is repeated with a new one.
+   *
+   * @param {string} channel
+   * @param {string} rest Of the path.
+   * @param {(answer: Response) => any} read
+   * @param {RequestInit & {body?: Blob}} [options]
+   */
+  async #call(channel, rest, read, options) {
+    const path = `channels/${checkChannel(channel)}${rest}`;
+    const { _calls: calls } = this._token;
+    try {
+      return await this.#http(path, read, options);
+    } catch (error) {
+      const token = /^(forbidden|unauthorized)$/.test(error.code) && (await this._token.another(channel, calls));
+      if (!token) throw error;
+      return this.#http(path, read, options, token);
+    }
+  }
+
+  /**
    * Sends a request to the node of the connection, then to the others until one answers.
    *
    * @param {string} path
    * @param {(answer: Response) => any} read
-   * @param {number} [bytes] So many are sent: a slow line gets the time for them.
-   * @param {RequestInit} [options]
+   * @param {RequestInit & {body?: Blob}} [options]
+   * @param {string} [token] By default, that of the connection.
    * @returns {Promise<any>} What `read` returns.
    */
-  async #http(path, read, bytes = 0, options) {
+  async #http(path, read, options, token) {
     const fetch = this._fetch;
-    const token = await this._token.get();
+    const bytes = options?.body?.size ?? 0; // a slow line gets the time for them
+    token ??= await this._token.get();
     let reason = fetch ? NO_ANSWER : `${NO_ANSWER}, fetch`; // jsdom has none
     let cause;
     let refusal;
@@ -550,6 +571,11 @@ export class InkmeshClient extends Emitter {
     return this.#channels.has(channel);
   }
 
+  /** @internal */
+  get _channelNames() {
+    return [...this.#channels.keys()];
+  }
+
   /** @internal Large messages or files are on their way. */
   get _isLoading() {
     return this.#uploads > 0 || this.#all.some(({ state }) => state === 'replaying');
@@ -557,7 +583,7 @@ export class InkmeshClient extends Emitter {
 
   /** @internal The message for a new connection. Rejects if there is no token, after the application has been told. */
   async _hello() {
-    const token = (this._token._offered = await this._token.get());
+    const token = await this._token.offer();
     return { type: 'hello', client: this._name, ...this.#look, token };
   }
 
@@ -607,18 +633,21 @@ export class InkmeshClient extends Emitter {
   /** @internal A new token may allow more than the last one. */
   _askRefused() {
     for (const channel of this.#all) channel._askRefused();
+    this._outbox.pump();
   }
 
   /**
    * @internal
    * @param {object} message
-   * @param {(answer: any) => void} [answered] Gets the answer, which may be an error, unless the connection is lost before.
+   * @param {(answer: any, grant: import('./token.js').Grant) => void} [answered] Gets the answer, which may be an error, unless the
+   *     connection is lost before. `grant`: the connection's token when the request was sent.
    * @returns {boolean} False if there is no connection.
    */
   _request(message, answered) {
     const id = this.#nextId++;
     const isSent = this._connection.send({ ...message, id });
-    if (isSent && answered) this.#answered.set(id, answered);
+    const { _grant: grant } = this._token;
+    if (isSent && answered) this.#answered.set(id, (answer) => answered(answer, grant));
     return isSent;
   }
 
@@ -636,4 +665,3 @@ export class InkmeshClient extends Emitter {
 }
 
 const json = (answer) => answer.json();
-const pathOf = (channel) => `channels/${checkChannel(channel)}`;

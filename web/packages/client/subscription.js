@@ -62,6 +62,7 @@ export class Subscription extends Emitter {
     this._begin = { since, last, live };
     /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
     this._cursor = cursor && { ...cursor };
+    shared._want();
     if (!shared._users++) this._listened('strokes');
     if (presence) {
       this.#people = new Map();
@@ -134,6 +135,7 @@ export class Subscription extends Emitter {
 
   /** Repeats the request for a channel that was refused. */
   ask() {
+    this.#shared._want();
     this.#shared._askRefused();
   }
 

@@ -8,7 +8,7 @@ export function watchPage(inkmesh) {
   const { document } = globalThis;
   const end = new AbortController();
   const changed = () => (document?.visibilityState === 'hidden' ? inkmesh.emit('hidden') : inkmesh.hurry());
-  globalThis.addEventListener?.('online', changed, end);
+  for (const event of ['online', 'offline']) globalThis.addEventListener?.(event, changed, end);
   document?.addEventListener('visibilitychange', changed, end);
   return end;
 }
