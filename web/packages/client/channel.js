@@ -277,7 +277,7 @@ export class Channel {
   #forgetPeople() {
     this.#outdated.clear();
     this._presence.forget();
-    if (this.total) this.#presence({ clients: [] });
+    if (this.total) this.#presence({ clients: [], total: 0 });
   }
 }
 

@@ -37,12 +37,12 @@ const NOTHING = Object.freeze({});
  */
 
 /**
- * @extends {Emitter<{people: [people: readonly Readonly<PresentPerson>[]]}>}
- *
  * This client's state in one channel, and the other clients with theirs.
  *
  * Nodes say who is there. States travel as signals, which may be lost and which readers cannot send. So nobody asks for a state: each
  * client repeats its whole state, and a state that is not repeated expires. A client that never had a state sends nothing.
+ *
+ * @extends {Emitter<{people: [people: readonly Readonly<PresentPerson>[]]}>}
  */
 export class Presence extends Emitter {
   /** @type {readonly Readonly<PresentPerson>[]} */
