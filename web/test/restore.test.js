@@ -39,9 +39,7 @@ async function classOf(seed) {
     const options = padOptions(gone);
     const drawing = new Editor(client, CHANNEL, options);
     gone.watch(drawing, async () => false);
-    const versions = new Versions(drawing, () => {});
-    drawing.on('changed', () => versions.refresh());
-    client.on('ack', (publish, ack) => versions.acknowledged(publish, ack));
+    const versions = new Versions(drawing);
     const title = new DrawingTitle(drawing);
     const frame = {
       get title() {
@@ -81,8 +79,7 @@ const box = (id, more) => ({ id, type: 'rectangle', x: 0, y: 0, width: 9, height
 
 function put({ versions }, element) {
   const before = versions.newest(element.id);
-  const seen = versions.stored.elements.get(element.id) ?? [];
-  versions.publish({ ...element, ...stampsAfter(0) }, { seen, before }, before?.version ?? 0, 'somebody');
+  versions.write([versions.next({ ...element, ...stampsAfter(0) }, { before }, before?.version ?? 0, 'somebody')]);
 }
 
 /** What people see. Shapes that were hidden have come back with a suffix to their ids. */

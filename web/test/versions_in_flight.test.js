@@ -257,11 +257,9 @@ test('an undo does not overtake the version whose erasure it undoes', async () =
 });
 
 test('a board does not show an acknowledged version that arrives after a restore has erased it', async () => {
-  const { client, network, editor, node } = await scene();
-  const versions = new Versions(editor, () => {});
-  client.on('ack', (publish, ack) => versions.acknowledged(publish, ack));
-  editor.on('changed', () => versions.refresh());
-  versions.publish({ id: 'a', type: 'rectangle', versionNonce: 1 }, { seen: [] }, 0, undefined);
+  const { network, editor, node } = await scene();
+  const versions = new Versions(editor);
+  versions.write([versions.next({ id: 'a', type: 'rectangle', versionNonce: 1 }, {}, 0, undefined)]);
   const [{ id, op, data }] = node.unanswered;
   const number = { channel: CHANNEL, origin: ORIGIN, seq: 1 };
   network.last.take({ type: 'ack', id, ...number });

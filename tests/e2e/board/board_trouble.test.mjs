@@ -54,10 +54,9 @@ it('the mark tells whether changes are safe', async () => {
 it('a change that does not reach the client within 5 s is called not saved, and handed over again', async () => {
   const window = await show(ann, 'overdue');
   await window.page.evaluate(() => {
-    const { client } = globalThis.inkmesh;
-    const { _publish: publish } = client;
-    client._publish = () => { throw new TypeError('broken'); };
-    globalThis.repair = () => { client._publish = publish; };
+    const { _outbox: outbox } = globalThis.inkmesh.client;
+    outbox.add = () => { throw new TypeError('broken'); };
+    globalThis.repair = () => delete outbox.add;
   });
   await window.draw('r', [300, 300], [400, 400]);
   await until('the mark says so', async () => (await mark(window)) === 'not saved');

@@ -87,7 +87,7 @@ export class Copies {
     const renewal = new Alarm(systemClock, save);
     const take = (strokes) => {
       drawing.add(strokes.map((stroke) => ({ ...stroke }))); // the editor adds properties to its own
-      renewal.setAtMost(COPY_MS + COPY_MS_EACH * drawing.strokes.length);
+      renewal.setAtMost(COPY_MS + COPY_MS_EACH * drawing._size);
     };
     const renew = () => {
       if (renewal.dueAt < Infinity) save();

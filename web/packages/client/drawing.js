@@ -1,5 +1,6 @@
 import { randomClient } from './identity.js';
 import { NumberRanges, countWhile } from './number_ranges.js';
+import { nameWithId } from './shapes.js';
 
 /**
  * @template [T=any] The type of `data`.
@@ -35,6 +36,8 @@ import { NumberRanges, countWhile } from './number_ranges.js';
 export function compareStrokes(a, b) {
   return a.ts - b.ts || (a.origin === b.origin ? a.seq - b.seq : a.origin < b.origin ? -1 : 1);
 }
+
+const FEW_CHANGES = 64; // moving the list for each of more takes longer than sorting it
 
 const comparePlaces = (a, b) => compareStrokes(a.place ?? a, b.place ?? b) || compareStrokes(a, b);
 /** @param {{client?: string, op?: number}} stroke */
@@ -77,22 +80,35 @@ export class Drawing {
   /** As that of Emitter. */
   [Symbol.toStringTag] = 'inkmesh';
 
+  /** @internal If set, it gets the name of each shape whose versions change. @type {Set<string> | undefined} */
+  _touched;
   /** @type {Map<string, string>} By the (client, op) of all strokes: the shape. Empty if the stroke is removed. */
   #ops = new Map();
   /** The numbers that removals have named, also of strokes that have not arrived. */
   #removed = new NumberRanges();
+  /** @type {Map<string, Map<number, DrawnStroke<T>>>} By origin and seq: the strokes that are not removed. */
+  #numbers = new Map();
   /** @type {DrawnStroke<T>[]} */
   #strokes = [];
+  /** A copy of them, until they change. @type {readonly DrawnStroke<T>[] | undefined} */
+  #snapshot;
   /** @type {Map<string, DrawnStroke<T>[]>} By shape: all received copies of all its versions that are not removed, the lowest first. */
   #shapes = new Map();
-  /** @type {Map<string, DrawnStroke<T> | undefined>} The shapes that the current call changes, and what was shown of them. */
+  /** @type {Map<string, readonly DrawnStroke<T>[]>} The shapes that the current call changes, and what was shown of them. */
   #before = new Map();
   /** @type {Map<string, object>} By shape: its next version, which no node has sent yet. */
   #next = new Map();
+  /** @type {Set<(stroke: any) => string | undefined>} */
+  #groups = new Set([nameWithId]);
 
-  /** In painting order. Do not change it. @returns {readonly DrawnStroke<T>[]} */
+  /** In painting order. Each change gives a new list. @returns {readonly DrawnStroke<T>[]} */
   get strokes() {
-    return this.#strokes;
+    return (this.#snapshot ??= this.#strokes.slice());
+  }
+
+  /** @internal Needs no copy. */
+  get _size() {
+    return this.#strokes.length;
   }
 
   /** All received copies of a stroke in the drawing. A removal must name each of them. @returns {readonly DrawnStroke<T>[]} */
@@ -108,7 +124,7 @@ export class Drawing {
    */
   get content() {
     return [
-      { removes: { ...this.#removed.all } },
+      { removes: JSON.parse(JSON.stringify(this.#removed.all)) },
       ...[...this.#shapes.values()]
         .flat()
         .map((stroke) => ({ ...stroke, removes: stroke.removes && { [shapeOf(stroke)]: [[1, 1]] } })),
@@ -116,8 +132,11 @@ export class Drawing {
   }
 
   clear() {
+    for (const shape of this.#shapes.keys()) this._touched?.add(shape);
     this.#strokes = [];
+    this.#snapshot = undefined;
     this.#shapes.clear();
+    this.#numbers.clear();
     this.#removed = new NumberRanges();
     this.#ops.clear();
   }
@@ -133,18 +152,18 @@ export class Drawing {
     const list = [...strokes];
     const named = namedBy(list);
     this.#removed.add(named);
-    const numbers = new NumberRanges(named);
-    const isGone = (copy) => numbers.has(copy);
-    for (const [shape, copies] of Object.keys(named).length ? this.#shapes : []) {
-      if (copies.some(isGone)) this.#change(shape, copies, copies.filter(isGone));
+    for (const stroke of this.#find(named)) {
+      const shape = this._nameOf(stroke);
+      this.#change(shape, this.versions(shape), stroke);
     }
     for (const stroke of list) {
       if (!('data' in stroke)) continue;
-      const shape = shapeOf(stroke);
-      const copies = this.versions(shape);
+      const shape = this._nameOf(stroke);
+      if (this.versions(shape).some((copy) => compareStrokes(copy, stroke) === 0)) continue;
       if (!this.#ops.has(opKey(stroke))) this.#ops.set(opKey(stroke), shape);
-      if (copies.some((copy) => compareStrokes(copy, stroke) === 0)) continue;
-      this.#change(shape, [...copies, stroke].sort(compareStrokes), this.#removed.has(stroke) ? [stroke] : []);
+      if (!this.#numbers.has(stroke.origin)) this.#numbers.set(stroke.origin, new Map());
+      this.#numbers.get(stroke.origin).set(stroke.seq, stroke);
+      this.#change(shape, [...this.versions(shape), stroke].sort(compareStrokes), this.#removed.has(stroke) && stroke);
     }
     return this.#update();
   }
@@ -156,10 +175,7 @@ export class Drawing {
 
   /** What people see of a shape: its last version, which may still be on its way to the nodes. */
   latest(shape) {
-    const copies = this.versions(shape);
-    return (
-      this.#next.get(shape) ?? copies.filter((copy) => copies.find((one) => opKey(one) === opKey(copy)) === copy).pop()
-    );
+    return this.#next.get(shape) ?? lowestCopies(this.versions(shape)).at(-1);
   }
 
   /**
@@ -176,15 +192,61 @@ export class Drawing {
     return this.#update();
   }
 
-  #shown(shape) {
-    return this.#next.has(shape) ? undefined : this.latest(shape);
+  /** @internal The name that a stroke shares with the other versions of its shape: its version key, unless its data has an id. */
+  _nameOf(stroke) {
+    for (const nameOf of this.#groups) {
+      const name = nameOf(stroke);
+      if (name) return name;
+    }
+    return shapeOf(stroke);
   }
 
-  /** `removed`: with each of these strokes, all its copies go. */
-  #change(shape, copies, removed = []) {
+  /**
+   * @internal From now on, strokes with the same name are versions of one shape.
+   * @param {(stroke: any) => string | undefined} nameOf No name may end as a version key does.
+   */
+  _group(nameOf) {
+    const all = [...this.#shapes.values()].flat();
+    for (const shape of [...this.#shapes.keys()]) this.#change(shape, []);
+    this.#update();
+    this.#groups.add(nameOf);
+    this.#numbers.clear();
+    for (const stroke of all) this.#ops.delete(opKey(stroke));
+    this.add(all);
+  }
+
+  /** The strokes that removals name. It takes no longer than the fewer of the numbers and the strokes. */
+  #find(named) {
+    const numbers = new NumberRanges(named);
+    const isUnproven = Object.keys(named).some((name) => name.endsWith('~unproven'));
+    return [...(isUnproven ? this.#numbers.keys() : Object.keys(named))].flatMap((origin) => {
+      const present = this.#numbers.get(origin) ?? new Map();
+      const ranges = numbers.all[origin];
+      if (isUnproven || ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0) > present.size)
+        return [...present.values()].filter((stroke) => numbers.has(stroke));
+      const found = [];
+      for (const [first, last] of ranges)
+        for (let i = 0; i <= last - first; ++i) if (present.has(first + i)) found.push(present.get(first + i));
+      return found;
+    });
+  }
+
+  /** The last version with each version key. */
+  #shown(shape) {
+    const versions = this.#next.has(shape) ? [] : lowestCopies(this.versions(shape));
+    return versions.length < 2 ? versions : [...new Map(versions.map((one) => [shapeOf(one), one])).values()];
+  }
+
+  /** `removed`: with this stroke, all its copies go. */
+  #change(shape, copies, removed) {
     if (!this.#before.has(shape)) this.#before.set(shape, this.#shown(shape));
-    for (const stroke of removed) this.#ops.set(opKey(stroke), '');
-    const left = copies.filter((copy) => this.#ops.get(opKey(copy)));
+    this._touched?.add(shape);
+    if (removed) this.#ops.set(opKey(removed), '');
+    const left = [];
+    for (const copy of copies) {
+      if (this.#ops.get(opKey(copy))) left.push(copy);
+      else this.#numbers.get(copy.origin).delete(copy.seq);
+    }
     if (left.length) this.#shapes.set(shape, left);
     else this.#shapes.delete(shape);
   }
@@ -194,20 +256,31 @@ export class Drawing {
     const gone = new Set();
     const fresh = [];
     for (const [shape, before] of this.#before) {
-      const stroke = this.#shown(shape);
-      if (stroke === before) continue;
-      if (before) gone.add(before);
-      if (stroke) fresh.push(stroke);
+      const shown = this.#shown(shape);
+      for (const stroke of before) if (!shown.includes(stroke)) gone.add(stroke);
+      for (const stroke of shown) if (!before.includes(stroke)) fresh.push(stroke);
     }
     this.#before.clear();
+    const strokes = this.#strokes;
+    const placeOf = (one) => countWhile(strokes, (stroke) => comparePlaces(stroke, one) < 0);
     const [lowest] = [...gone, ...fresh].sort(comparePlaces);
-    if (!lowest) return this.#strokes.length;
-    const same = countWhile(this.#strokes, (stroke) => comparePlaces(stroke, lowest) < 0);
-    const changed = [...this.#strokes.splice(same), ...fresh].filter((stroke) => !gone.has(stroke));
-    for (const stroke of changed.sort(comparePlaces)) this.#strokes.push(stroke);
+    if (!lowest) return strokes.length;
+    this.#snapshot = undefined;
+    const same = placeOf(lowest);
+    if (gone.size + fresh.length <= FEW_CHANGES) {
+      for (const stroke of gone) strokes.splice(strokes.indexOf(stroke, placeOf(stroke)), 1);
+      for (const stroke of fresh) strokes.splice(placeOf(stroke), 0, stroke);
+    } else {
+      const changed = [...strokes.splice(same), ...fresh].filter((stroke) => !gone.has(stroke));
+      for (const stroke of changed.sort(comparePlaces)) strokes.push(stroke);
+    }
     return same;
   }
 }
+
+/** Without the higher copies of each stroke. @template {Stroke} S @param {readonly S[]} copies In painting order. */
+export const lowestCopies = (copies) =>
+  copies.length < 2 ? copies : copies.filter((copy) => copies.find((one) => opKey(one) === opKey(copy)) === copy);
 
 /**
  * The numbers that removals name, and those of strokes that draw nothing.

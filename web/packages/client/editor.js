@@ -1,10 +1,13 @@
-import { Drawing, addNumbers, newShape, shapeIn, shapeOf } from './drawing.js';
+import { Drawing, VERSION, addNumbers, lowestCopies, newShape, shapeIn, shapeOf } from './drawing.js';
 import { Emitter } from './emitter.js';
-import { InkmeshError } from './errors.js';
+import { InkmeshError, checkSize } from './errors.js';
 import { splitRemoves } from './number_ranges.js';
 import { checkOptions } from './options.js';
+import { Shapes, hasId, nameOfId, withFields } from './shapes.js';
+import { UndoSteps } from './undo_steps.js';
+import { WholeSteps } from './whole_steps.js';
 
-const STEPS_MAX = 200;
+const STEP_BYTES = 40; // what the field `step` adds to a version
 
 /**
  * @template [T=any]
@@ -17,12 +20,12 @@ const STEPS_MAX = 200;
  */
 
 /**
- * A change of the drawing. Undoing a step is a step, too.
+ * @typedef {object} Change Of one shape.
+ * @property {string} [name] See Drawing. Without it, the data begins a shape.
+ * @property {unknown} [data] Its next version. Without it, all versions are erased.
+ * @property {object} [version] An earlier version of a shape with an id, whose version key it keeps.
  *
- * @typedef {object} Step
- * @property {{data?: unknown, shape?: string}[]} draw New strokes. With `shape`: versions of a shape that is or was there. In an undo, the
- *     first entry of a shape counts. Without `data`, the shape was not there before the step.
- * @property {(import('./drawing.js').Stroke | OwnStroke)[]} erase All versions of their shapes are erased.
+ * @typedef {{sameStep?: boolean}} StepOptions `sameStep`: undo this together with the last change, as for the moves of a drag.
  *
  * The part of a drawing that nodes have sent: all strokes up to `cursor`, as `Drawing.content` has them.
  *
@@ -35,6 +38,7 @@ const STEPS_MAX = 200;
 /**
  * @template [T=any]
  * @typedef {object} EditorEvents
+ * @property {[changed: ReadonlyMap<string, Readonly<T> | undefined>]} shapes
  * @property {[same: number]} changed
  * @property {[]} steps
  * @property {[strokes: import('./drawing.js').DrawnStroke<T>[]]} arrived
@@ -43,13 +47,14 @@ const STEPS_MAX = 200;
  */
 
 /**
- * @template [T=any] The type of the strokes' `data`.
+ * @template [T=any] The type of the shapes' fields, or of the strokes' `data`.
  * @extends {Emitter<EditorEvents<T>>}
  *
  * One drawing, and this client's changes to it. Each change is visible here at once, also offline, and can be undone.
  * The client's other Editors of the channel show the change at once, too, but each undoes only its own.
  *
  * Events:
+ *   - `shapes`(changed): a step of anybody has changed these shapes, by id. Undefined: deleted.
  *   - `changed`(same): `strokes` changed after the first `same` ones, or `waiting` did.
  *   - `steps`(): `canUndo` or `canRedo` may have changed.
  *   - `arrived`(strokes): strokes with data arrived.
@@ -59,21 +64,26 @@ const STEPS_MAX = 200;
 export class Editor extends Emitter {
   #restore;
   #prepare;
-  /** @type {Step[]} What undo() does, the next one last. */
-  #undo = [];
+  #drawing = new Drawing();
+  #shapes;
+  #steps = new UndoSteps();
+  #incoming;
   /** @type {Map<number, OwnStroke>} By op. */
   #waiting = new Map();
-  /** Of waiting strokes, because the client's name changes with its person. @type {WeakMap<object, string>} */
-  #shapes = new WeakMap();
+  /** Its values, until it changes. @type {readonly OwnStroke[] | undefined} */
+  #waitingList;
+  /** Those of them that have an `ack`. @type {Set<OwnStroke>} */
+  #numbered = new Set();
+  /** The shapes of waiting strokes, because the client's name changes with its person. @type {WeakMap<object, string>} */
+  #names = new WeakMap();
   /** Of waiting versions: the stored ones that they or their waiting predecessors remove. @type {WeakMap<object, readonly object[]>} */
   #hidden = new WeakMap();
-  #drawing = new Drawing();
-  /** @type {Step[]} */
-  #redo = [];
+  /** By the op of a stroke that was published again: its first op. @type {Map<number, number>} */
+  #firstOps = new Map();
+  /** During batch(): the next fields of shapes, by name. @type {Map<string, object | undefined> | undefined} */
+  #batch;
   /** So many strokes at the beginning are unchanged since the last `changed`. Infinity if nothing has changed. */
   #same = Infinity;
-  /** The ops of strokes that other Editors of this client have published. @type {Set<number>} */
-  #ofOthers = new Set();
   /** The functions that remove its listeners from the client. */
   #ends;
 
@@ -98,7 +108,9 @@ export class Editor extends Emitter {
     this.#restore = restore;
     this.subscription = client.subscribe(channel, { presence, cursor: copy?.cursor });
     _listenFirst?.(this.subscription); // for open()
-    this.subscription.on('strokes', (strokes) => this.#arrived(strokes));
+    this.#drawing._touched = new Set();
+    this.#shapes = new Shapes(client._clock, (name) => this._versions(name));
+    this.#incoming = new WholeSteps(client, this.subscription, Boolean(copy), (strokes) => this.#arrived(strokes));
     this.subscription.on('reset', () => this.#reset());
     this.subscription.on('deleted', () => this.#deleted());
     this.subscription.on('refused', ({ code, message }) => {
@@ -111,29 +123,95 @@ export class Editor extends Emitter {
       client.on('refused', (publish, error) => publish.channel === channel && this.#refused(publish, error)),
       client.on('unauthorized', (error) => this.emit('refused', error)),
       client.on('_cancelled', (op) => this.#waiting.has(op) && this.#cancelled(op)),
-      client.on('_replaced', (op) => this.#waiting.has(op) && this.#replaced(op)),
       client.on('_switched', (isOther, hasParked) => this.#switched(isOther, hasParked)),
     ];
     this.#showUnacknowledged();
-    if (copy?.strokes) this.#arrived(copy.strokes); // an encrypted copy has none without its layer
+    this.#arrived(copy?.strokes ?? []); // an encrypted copy has none without its layer
   }
 
-  /** The strokes in painting order. Do not change the list. @returns {readonly import('./drawing.js').DrawnStroke<T>[]} */
+  /** The shapes by id, in the order of their creation. Each change gives a new map. @returns {ReadonlyMap<string, Readonly<T>>} */
+  get shapes() {
+    return this.#shapes.all;
+  }
+
+  /** Their ids. It is the same list until a shape is added or deleted. @returns {readonly string[]} */
+  get shapeIds() {
+    return this.#shapes.ids;
+  }
+
+  /** The strokes in painting order. Each change gives a new list. @returns {readonly import('./drawing.js').DrawnStroke<T>[]} */
   get strokes() {
     return this.#drawing.strokes;
   }
 
-  /** Strokes of this client that no node has sent back yet. Paint them on top. @returns {OwnStroke<T>[]} */
+  /** Strokes of this client that no node has sent back yet. Paint them on top. @returns {readonly OwnStroke<T>[]} */
   get waiting() {
-    return [...this.#waiting.values()];
+    return (this.#waitingList ??= [...this.#waiting.values()]);
   }
 
   get canUndo() {
-    return this.#undo.length > 0;
+    return this.#steps.undo.length > 0;
   }
 
   get canRedo() {
-    return this.#redo.length > 0;
+    return this.#steps.redo.length > 0;
+  }
+
+  /** A shape's fields. It is the same object until they change. @param {string} id @returns {Readonly<T> | undefined} */
+  shape(id) {
+    const name = `${id}$`;
+    return this.#batch?.has(name) ? this.#batch.get(name) : this.#shapes.get(name)?.fields;
+  }
+
+  /**
+   * Creates a shape, or gives it exactly these fields. Only those that differ count as changed.
+   *
+   * @param {string} id
+   * @param {T} fields JSON values.
+   * @param {StepOptions} [options]
+   */
+  setShape(id, fields, options) {
+    this.batch(() => this.#batch.set(nameOfId(id), withFields({}, fields)), options);
+  }
+
+  /**
+   * Changes some fields of a shape. Those with the value undefined are removed.
+   *
+   * @param {string} id
+   * @param {Partial<T>} fields
+   * @param {StepOptions} [options]
+   * @returns {boolean} False if there is no such shape, for example because somebody has just deleted it.
+   */
+  updateShape(id, fields, options) {
+    const [name, shape] = [nameOfId(id), this.shape(id)];
+    const next = withFields(shape, fields);
+    if (shape) this.batch(() => this.#batch.set(name, next), options);
+    return Boolean(shape);
+  }
+
+  /** @param {string} id @param {StepOptions} [options] */
+  deleteShape(id, options) {
+    this.batch(() => this.#batch.set(nameOfId(id), undefined), options);
+  }
+
+  /**
+   * Makes one step of all that a function does to shapes. Others see it whole, and undo() reverts it whole. If the function throws, or a
+   * shape is too large, nothing changes.
+   *
+   * @param {() => unknown} change Not async.
+   * @param {StepOptions} [options]
+   */
+  batch(change, options = {}) {
+    checkOptions(options, 'sameStep');
+    if (this.#batch) return void change();
+    const batch = (this.#batch = new Map());
+    try {
+      if (change() instanceof Promise) throw new TypeError('a batch cannot be async');
+    } finally {
+      this.#batch = undefined;
+    }
+    const changes = [...batch].flatMap(([name, fields]) => this.#shapes.change(name, fields && { fields }));
+    this._change(changes, options);
   }
 
   /**
@@ -143,20 +221,17 @@ export class Editor extends Emitter {
    * @returns {number[]} Their ops.
    */
   draw(...data) {
-    const step = this.#do({ draw: data.map((one) => ({ data: one })), erase: [] });
-    this.#did(step);
-    return step.erase.map(({ op }) => op);
+    return this._change(data.map((one) => ({ data: one })));
   }
 
   /**
    * Erases strokes of anybody, for everybody.
    *
    * @param {readonly (import('./drawing.js').Stroke | OwnStroke)[]} strokes Elements of `strokes` or `waiting`.
-   * @param {object} [options]
-   * @param {boolean} [options.sameStep] Undo this together with the last change, as for a movement of an eraser.
+   * @param {StepOptions} [options]
    */
-  erase(strokes, { sameStep } = {}) {
-    if (strokes.length) this.#did(this.#do({ draw: [], erase: strokes }), sameStep);
+  erase(strokes, options) {
+    this._change(this._erasures(strokes), options);
   }
 
   /**
@@ -165,55 +240,46 @@ export class Editor extends Emitter {
    *
    * @param {import('./drawing.js').Stroke | OwnStroke} stroke An element of `strokes` or `waiting`.
    * @param {T} data
-   * @param {object} [options]
-   * @param {boolean} [options.sameStep] Undo this together with the last change, for example if several shapes are moved.
+   * @param {StepOptions} [options]
    * @returns {number} The op of the new stroke.
    */
-  replace(stroke, data, { sameStep } = {}) {
-    const step = this.#do({ draw: [{ data, shape: this.#shapeOf(stroke) }], erase: [stroke] });
-    this.#did(step, sameStep);
-    return step.erase[0].op;
+  replace(stroke, data, options) {
+    if (data === undefined) throw new InkmeshError('bad_message', 'no JSON');
+    return this._change([{ name: this._nameOf(stroke), data }], options)[0];
   }
 
   /** Erases everything that has arrived. Strokes that others draw at this moment may stay. */
   clear() {
-    const strokes = [...this.strokes, ...this.waiting];
     // Gaps keep `removes` forever, so origins that an earlier clear has emptied are not named again.
     const all = /** @type {import('./number_ranges.js').Removes} */ ({});
     const { cursor } = this.subscription;
     for (const { origin } of this.strokes) if (cursor[origin]) all[origin] = [[1, cursor[origin]]];
-    if (strokes.length) this.#did(this.#do({ draw: [], erase: strokes }, all));
+    // The cursor also covers the part of a step that is held back.
+    this._change(this._erasures([...this.strokes, ...this.waiting]), {}, this.#incoming.isHolding ? {} : all);
   }
 
   /**
-   * Undoes the last change of this client, except for what others have changed since. Erased strokes are published again, as strokes
+   * Undoes the last change of this Editor, except for what others have changed since. Erased strokes are published again, as strokes
    * of this client.
    *
    * @returns {boolean} False if there is nothing to undo.
    */
   undo() {
-    return this.#move(this.#undo, this.#redo);
+    return this.#revert(this.#steps.undo);
   }
 
   /** Repeats the change that was undone last. @returns {boolean} False if there is none. */
   redo() {
-    return this.#move(this.#redo, this.#undo);
+    return this.#revert(this.#steps.redo);
   }
 
   /**
-   * Undo and redo do not bring back strokes with certain data any more.
+   * Undo and redo do not bring back strokes with certain data, or shapes with certain fields, any more.
    *
    * @param {(data: any) => boolean} isMeant
    */
   forget(isMeant) {
-    for (const step of [...this.#undo, ...this.#redo])
-      step.draw = step.draw.filter(({ data }) => data === undefined || !isMeant(data));
-  }
-
-  /** @internal Erases strokes that may not have arrived yet, without a step. @param {import('./number_ranges.js').Removes} removes */
-  _remove(removes) {
-    this.#remove(removes);
-    this.#inAll((editor) => editor.#report());
+    this.#steps.forget((name, { fields }) => isMeant(hasId(name) ? fields : fields.data));
   }
 
   /** Stops following the drawing. The client stays connected, and still sends this Editor's changes. */
@@ -222,97 +288,159 @@ export class Editor extends Emitter {
     this.subscription.close();
   }
 
-  // ---- steps ----------------------------------------------------------------------------------------------------------
+  // ---- for the board and the pad, whose strokes have formats of their own -----------------------------------------------
 
-  #move(from, to) {
-    let step;
-    do step = this.#rest(from.pop());
-    while (step && !step.draw.length && !step.erase.length);
-    if (step) to.push(this.#do(step));
-    this.emit('steps');
-    this.#inAll((editor) => editor.#report());
-    return Boolean(step);
+  /** @internal See Drawing. Their versions have no version key. @param {(stroke: any) => string | undefined} nameOf */
+  _group(nameOf) {
+    const named = this.waiting.filter(nameOf);
+    for (const stroke of named) this.#drawing.setNext(this._nameOf(stroke));
+    this.#drawing._group(nameOf);
+    for (const stroke of named) {
+      this.#names.set(stroke, nameOf(stroke));
+      this.#drawing.setNext(nameOf(stroke), stroke);
+    }
   }
 
-  /** What is left to do of a step: others may have changed its shapes, erased them or brought them back. */
-  #rest(step) {
-    if (!step) return undefined;
-    const erase = step.erase.filter((stroke) => {
-      const latest = this.#drawing.latest(this.#shapeOf(stroke));
-      return this.#isOwn(latest) && !this.#ofOthers.has(latest.op);
-    });
-    const free = new Set(erase.map((stroke) => this.#shapeOf(stroke)));
-    for (const { shape } of step.draw) if (!this.#drawing.latest(shape)) free.add(shape);
-    return { draw: step.draw.filter(({ data, shape }) => free.delete(shape) && data !== undefined), erase };
-  }
-
-  #did(step, sameStep) {
-    const last = sameStep ? this.#undo.pop() : undefined;
-    for (const kind in last) step[kind] = [...last[kind], ...step[kind]];
-    this.#undo.push(step);
-    if (this.#undo.length > STEPS_MAX) this.#undo.shift();
-    this.#redo = [];
-    this.emit('steps');
-    this.#inAll((editor) => editor.#report());
+  /** @internal @param {import('./drawing.js').Stroke | OwnStroke} stroke @returns {string} Its shape. */
+  _nameOf(stroke) {
+    return (
+      this.#names.get(stroke) ??
+      this.#drawing._nameOf(stroke.client ? stroke : { ...stroke, client: this.client.client })
+    );
   }
 
   /**
-   * @param {Step} step
-   * @param {import('./number_ranges.js').Removes} [removes] Further numbers to remove.
-   * @returns {Step} The step that undoes this one.
+   * @internal The versions of a shape that none replaces. There are several after concurrent changes. A waiting one is the last.
+   * @param {string} name
+   * @returns {readonly (import('./drawing.js').DrawnStroke | OwnStroke)[]}
    */
-  #do({ draw, erase }, removes = {}) {
-    const { _outbox: outbox } = this.client;
-    const undo = { draw: [], erase: [] };
-    // What is drawn in place of a stroke removes it: others see one change. `op`: of the last version that has no acknowledgement.
-    const replaced = new Map(draw.map(({ shape }) => [shape, { numbers: {}, op: undefined }]));
-    const old = [];
-    for (const shape of new Set(erase.map((stroke) => this.#shapeOf(stroke)))) {
-      const latest = this.#drawing.latest(shape);
-      if (!latest) continue; // somebody else has erased it
-      undo.draw.push({ data: this.#restore(latest), shape });
-      const successor = replaced.get(shape);
-      for (const stroke of new Set([...this.#drawing.versions(shape), latest])) {
-        const { origin, seq } = stroke.ack ?? stroke;
-        if (origin && !this.#hidden.get(latest)?.includes(stroke))
-          addNumbers(successor?.numbers ?? removes, { [origin]: [[seq, seq]] });
-        if (!this.#isOwn(stroke)) continue;
-        old.push(stroke.op);
-        if (successor) successor.op = stroke.op;
-        else addNumbers(removes, outbox.erase(stroke.op));
-      }
+  _versions(name) {
+    const stored = lowestCopies(this.#drawing.versions(name));
+    const next = this.#drawing.latest(name);
+    if (!next || next.origin) return stored;
+    const isReplaced = (one) => this.#hidden.get(next)?.includes(one) || (this.#isOwn(one) && one.op < next.op);
+    return [...stored.filter((one) => !isReplaced(one)), next];
+  }
+
+  /** @internal @param {readonly (import('./drawing.js').Stroke | OwnStroke)[]} strokes @returns {Change[]} */
+  _erasures(strokes) {
+    const names = [...new Set(strokes.map((stroke) => this._nameOf(stroke)))];
+    return names.filter((name) => this.#drawing.latest(name)).map((name) => ({ name })); // others may have erased them
+  }
+
+  /**
+   * @internal Makes changes, as a step of undo.
+   * @param {Change[]} changes
+   * @param {StepOptions} [options]
+   * @param {import('./number_ranges.js').Removes} [removes] Further numbers to remove.
+   * @returns {number[]} The ops of the new versions.
+   */
+  _change(changes, { sameStep } = {}, removes = {}) {
+    if (!changes.length) return [];
+    const { step, ops } = this.#apply(changes, removes);
+    this.#steps.add(step, sameStep);
+    this.#stepped();
+    return ops;
+  }
+
+  /** @internal Makes changes that undo() does not know. @param {Change[]} changes */
+  _write(changes) {
+    this.#publish(changes, {});
+    this.#inAll((editor) => editor.#report());
+  }
+
+  // ---- steps ----------------------------------------------------------------------------------------------------------
+
+  #revert(steps) {
+    const changeTo = (name, state) =>
+      hasId(name) ? this.#shapes.change(name, state) : [{ name, data: state?.fields.data }];
+    const apply = (wanted) => this.#apply([...wanted].flatMap(([name, state]) => changeTo(name, state))).step;
+    const isDone = this.#steps.revert(steps, (name) => this.#stateOf(name), apply);
+    this.#stepped();
+    return isDone;
+  }
+
+  #stepped() {
+    this.#inAll((editor) => editor.#report());
+    this.emit('steps');
+  }
+
+  /** A stroke is a shape with one field. @returns {import('./shapes.js').State | undefined} */
+  #stateOf(name, dataOf = ({ data }) => data) {
+    if (hasId(name)) return this.#shapes.get(name);
+    const stroke = this.#drawing.latest(name);
+    if (!stroke) return undefined;
+    const { client, op } = stroke;
+    const stamp = this.#isOwn(stroke) ? (this.#firstOps.get(op) ?? op) : `${client} ${op}`;
+    return { fields: { data: dataOf(stroke) }, stamps: new Map([['data', stamp]]) };
+  }
+
+  /** @param {Change[]} changes @returns {{step: import('./undo_steps.js').Step, ops: number[]}} */
+  #apply(changes, removes = {}) {
+    const before = changes.map(({ name }) => name && this.#stateOf(name, this.#restore));
+    const strokes = this.#publish(changes, removes);
+    const step = new Map();
+    for (const [i, change] of changes.entries()) {
+      const name = change.name ?? this._nameOf(strokes.get(change));
+      step.set(name, { before: before[i], after: this.#stateOf(name) });
     }
-    for (const op of old) this.#inAll((editor) => editor.#endWaiting(op));
-    this.#remove(removes);
+    return { step, ops: [...strokes.values()].map(({ op }) => op) };
+  }
+
+  /**
+   * A version removes those that it replaces, so no shape is ever missing. Erasures follow in removals without data.
+   *
+   * @param {Change[]} changes
+   * @param {import('./number_ranges.js').Removes} removes
+   * @returns {Map<Change, OwnStroke>} The new versions.
+   */
+  #publish(changes, removes) {
+    const { _outbox: outbox, dataBytesMax } = this.client;
+    const drawn = changes.filter(({ name, data }) => !name || data !== undefined);
+    const isStep = changes.length > 1 && drawn.length > 0 && drawn.every(({ name }) => name && hasId(name));
+    for (const { data } of drawn)
+      if (!checkSize('data', data, dataBytesMax - (isStep ? STEP_BYTES : 0)))
+        throw new InkmeshError('bad_message', 'no JSON');
     // Without a connection, the client may get another name before the stroke is sent. So the shape has a name of its own.
     const isNamed = this.client.state.node && !this.client._owner.isGuess;
-    undo.erase = draw.map(({ data, shape = isNamed ? undefined : newShape() }) => {
-      const { numbers, op } = replaced.get(shape) ?? {};
-      return this.#publish({ data, removes: shape && { ...splitRemoves(numbers)[0], [shape]: [[1, 1]] } }, op);
-    });
-    for (const stroke of undo.erase) {
-      const shape = this.#shapeOf(stroke);
-      undo.draw.push({ shape });
-      this.#hidden.set(stroke, this.#drawing.versions(shape));
+    const old = [];
+    const contents = [];
+    for (const { name, data, version } of changes) {
+      const isErased = name && data === undefined;
+      const latest = this.#drawing.latest(name);
+      const numbers = isErased ? removes : {};
+      let replaced; // the op of the last version that has no acknowledgement
+      for (const stroke of latest ? new Set([...this.#drawing.versions(name), latest]) : []) {
+        const { origin, seq } = stroke.ack ?? stroke;
+        if (origin && (isErased || !this.#hidden.get(latest)?.includes(stroke)))
+          addNumbers(numbers, { [origin]: [[seq, seq]] });
+        if (!this.#isOwn(stroke)) continue;
+        old.push((replaced = stroke.op));
+        if (isErased) addNumbers(removes, outbox.erase(stroke.op));
+      }
+      if (isErased) continue;
+      const [part, ...surplus] = splitRemoves(numbers);
+      for (const more of surplus) addNumbers(removes, more);
+      let shape = name?.endsWith(VERSION) && name;
+      if (version) shape = shapeOf({ client: this.client.client, ...version });
+      else if (!isNamed && (!name || hasId(name))) shape = newShape();
+      contents.push({ data, removes: shape ? { ...part, [shape]: [[1, 1]] } : part, replaced });
     }
-    return undo;
-  }
-
-  /** @param {import('./number_ranges.js').Removes} removes */
-  #remove(removes) {
     const removals = splitRemoves(removes).map((part) => ({ removes: part }));
-    for (const removal of removals) this.client.publish(this.channel, undefined, removal);
-    if (removals.length) this.#inAll((editor) => editor.#addToDrawing(removals));
-  }
-
-  /** @param {{data: unknown, removes?: object}} change @param {number} [replaced] As for the client. @returns {OwnStroke} */
-  #publish(change, replaced) {
-    const { op } = this.client._publish(this.channel, change, replaced);
+    const step = [outbox.nextOp, contents.length + removals.length];
+    if (isStep) for (const content of contents) content.data = { ...content.data, step };
+    const added = outbox.add(this.channel, [...contents, ...removals], isStep);
     this.#inAll((editor) => {
-      if (editor !== this) editor.#ofOthers.add(op);
-      editor.#keepWaiting({ ...change, op });
+      for (const op of old) editor.#endWaiting(op);
+      editor.#addToDrawing(removals);
+      for (const [i, { data, removes }] of contents.entries()) {
+        const stroke = { data, removes, op: added[i].op };
+        editor.#keepWaiting(stroke);
+        editor.#hidden.set(stroke, editor.#drawing.versions(editor._nameOf(stroke)));
+      }
+      editor.#shapes.refresh(editor.#drawing._touched);
     });
-    return this.#waiting.get(op);
+    return new Map(drawn.map((change, i) => [change, this.#waiting.get(added[i].op)]));
   }
 
   /** Runs a function for this Editor, and then for the client's other Editors of the channel. @param {(editor: Editor) => void} change */
@@ -324,8 +452,10 @@ export class Editor extends Emitter {
   #keepWaiting(stroke) {
     this.#prepare(stroke);
     this.#waiting.set(stroke.op, stroke);
-    this.#shapes.set(stroke, shapeOf({ client: this.client.client, ...stroke }));
-    this.#changed(this.#drawing.setNext(this.#shapeOf(stroke), stroke));
+    this.#waitingList = undefined;
+    this.#names.delete(stroke);
+    this.#names.set(stroke, this._nameOf(stroke));
+    this.#changed(this.#drawing.setNext(this._nameOf(stroke), stroke));
   }
 
   /** The stroke with this op does not wait any more. */
@@ -333,8 +463,10 @@ export class Editor extends Emitter {
     const stroke = this.#waiting.get(op);
     if (!stroke) return;
     this.#waiting.delete(op);
-    const shape = this.#shapeOf(stroke);
-    this.#changed(this.#drawing.latest(shape) === stroke ? this.#drawing.setNext(shape) : this.strokes.length);
+    this.#waitingList = undefined;
+    this.#numbered.delete(stroke);
+    const name = this._nameOf(stroke);
+    this.#changed(this.#drawing.latest(name) === stroke ? this.#drawing.setNext(name) : this.#drawing._size);
   }
 
   #addToDrawing(strokes) {
@@ -348,15 +480,14 @@ export class Editor extends Emitter {
   #report() {
     const same = this.#same;
     this.#same = Infinity;
-    if (same < Infinity) this.emit('changed', Math.min(same, this.strokes.length));
+    this.#shapes.refresh(this.#drawing._touched);
+    const changed = this.#shapes.takeChanged();
+    if (changed.size) this.emit('shapes', changed);
+    if (same < Infinity) this.emit('changed', Math.min(same, this.#drawing._size));
   }
 
   #isOwn(stroke) {
     return stroke && (stroke.client ?? this.client.client) === this.client.client;
-  }
-
-  #shapeOf(stroke) {
-    return this.#shapes.get(stroke) ?? shapeOf({ client: this.client.client, ...stroke });
   }
 
   // ---- messages from nodes ----------------------------------------------------------------------------------------------
@@ -368,11 +499,12 @@ export class Editor extends Emitter {
       const own = stroke.client === this.client.client && this.#waiting.get(stroke.op);
       if (!own) continue;
       this.#endWaiting(own.op);
-      this.#shapes.set(own, shapeOf(stroke)); // for undo: the client may have had another name when it drew
+      // The client may have had another name when it drew.
+      this.#steps.rename(this._nameOf(own), this._nameOf(stroke));
+      this.#names.set(own, this._nameOf(stroke));
     }
     // Own strokes whose number has arrived within a gap do not follow.
-    for (const { op, ack } of this.waiting)
-      if (ack && this.subscription._cursor[ack.origin] >= ack.seq) this.#endWaiting(op);
+    for (const { op, ack } of this.#numbered) if (this.#isPast(ack)) this.#endWaiting(op);
     this.#addToDrawing(strokes);
     // Own strokes that were erased or replaced before their number was known. The client removes them.
     const undone = drawn.filter((stroke) => this.#isOwn(stroke) && this.client._outbox.isCancelled(stroke.op));
@@ -389,9 +521,13 @@ export class Editor extends Emitter {
     // Until now, a version has only hidden what it replaces.
     if (removes && (stroke || cancelled)) this.#addToDrawing([{ removes }]);
     // Its stroke may have arrived while another person used the client.
-    if (removed || this.subscription._cursor?.[origin] >= seq) this.#endWaiting(op);
-    else if (stroke) stroke.ack = { origin, seq };
+    if (removed || this.#isPast({ origin, seq })) this.#endWaiting(op);
+    else if (stroke) this.#numbered.add(Object.assign(stroke, { ack: { origin, seq } }));
     this.#report();
+  }
+
+  #isPast({ origin, seq }) {
+    return this.subscription._cursor?.[origin] >= seq && !this.#incoming.isLoading;
   }
 
   /** @param {import('./outbox_entry.js').Entry & {_newOp?: number}} publish */
@@ -402,10 +538,14 @@ export class Editor extends Emitter {
     if (error.code === 'op_reused') {
       // The op stands for another stroke, so this one was not stored. The first Editor that hears of it publishes it with a new op.
       if (data === undefined || !cancelled)
-        publish._newOp ??= this.client._publish(this.channel, { data, removes, replace }).op;
-      if (this.#ofOthers.delete(op)) this.#ofOthers.add(publish._newOp);
-      if (data !== undefined && !cancelled)
-        this.#keepWaiting(Object.assign(stroke ?? { data, removes }, { op: publish._newOp }));
+        publish._newOp ??= this.client._outbox.add(this.channel, [{ data, removes, replace }])[0].op;
+      if (data !== undefined && !cancelled) {
+        const name = stroke && this._nameOf(stroke);
+        const again = Object.assign(stroke ?? { data, removes }, { op: publish._newOp });
+        this.#keepWaiting(again);
+        this.#firstOps.set(again.op, this.#firstOps.get(op) ?? op);
+        this.#steps.rename(name, this._nameOf(again));
+      }
     } else {
       if (removes && error.code !== 'deleted') this.subscription.restart(); // brings back what was erased only here
       this.emit('refused', error);
@@ -416,10 +556,6 @@ export class Editor extends Emitter {
   /** The application has withdrawn a publish. No ack follows if it was never sent. */
   #cancelled(op) {
     if (this.#waiting.get(op).removes) this.subscription.restart(); // brings back what it has replaced only here
-    this.#replaced(op);
-  }
-
-  #replaced(op) {
     this.#endWaiting(op);
     this.#report();
   }
@@ -429,8 +565,7 @@ export class Editor extends Emitter {
     const ops = new Set(this.#unacknowledged.map(({ op }) => op));
     for (const { op, ack } of this.waiting) if (isOther || !(ack || ops.has(op))) this.#endWaiting(op);
     if (isOther) {
-      this.#undo = [];
-      this.#redo = [];
+      this.#steps = new UndoSteps();
       this.emit('steps');
     }
     if (hasParked) this.subscription.restart(); // brings back what those publishes have erased only here
@@ -441,7 +576,7 @@ export class Editor extends Emitter {
   #reset() {
     this.#drawing.clear();
     // They arrive again, unless the cluster has lost them.
-    for (const { op, ack } of this.waiting) if (ack) this.#endWaiting(op);
+    for (const { op } of this.#numbered) this.#endWaiting(op);
     this.#removeUnacknowledged();
     this.#same = 0;
     this.#report();
@@ -449,8 +584,7 @@ export class Editor extends Emitter {
 
   #deleted() {
     for (const { op } of this.waiting) this.#endWaiting(op);
-    this.#undo = [];
-    this.#redo = [];
+    this.#steps = new UndoSteps();
     this.#reset();
     this.emit('steps');
     this.emit('deleted');

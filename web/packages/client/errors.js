@@ -64,6 +64,7 @@ export const checkChannel = (channel) => checkName(channel, 128, 'bad_channel');
  */
 export function checkSize(name, value, most) {
   const json = JSON.stringify(value);
+  if (!(3 * json?.length > most)) return json; // a character has at most 3 bytes
   const bytes = encodeURI(json).replace(/%../g, '%').length; // jsdom has no TextEncoder
   if (bytes > most) throw new InkmeshError('too_large', `${name} has ${bytes} bytes of ${most}`);
   return json;

@@ -261,33 +261,8 @@ export class InkmeshClient extends Emitter {
   publish(channel, data, options = {}) {
     checkOptions(options, 'removes replace');
     const { removes, replace } = options;
-    return this._publish(channel, {
-      data,
-      removes,
-      replace: ((replace ?? true) && data !== undefined && removes && true) || undefined,
-    });
-  }
-
-  /**
-   * @internal
-   * @param {string} channel
-   * @param {Pick<Publish, 'data' | 'removes' | 'replace'>} content
-   * @param {number} [replaced] The op of this client's last version of the shape. If that still waits, this publish removes it, too.
-   */
-  _publish(channel, content, replaced) {
-    checkSize('data', content.data, this.dataBytesMax);
-    return this._outbox.add(channel, content, replaced);
-  }
-
-  /**
-   * @internal Erases a shape whose last version may wait.
-   * @param {number} op
-   * @returns {import('./number_ranges.js').Removes | undefined} What the caller must remove besides the versions that it knows.
-   */
-  _erase(op) {
-    const removes = this._outbox.erase(op);
-    this.emit('_replaced', op);
-    return removes;
+    const isVersion = (replace ?? true) && data !== undefined && removes && true;
+    return this._outbox.add(channel, [{ data, removes, replace: isVersion || undefined }])[0];
   }
 
   /**

@@ -7,6 +7,7 @@
 
 export const REMOVES_BYTES_MAX = 48 * 1024; // of one publish, as JSON
 const PART_RANGES = 450; // so many fit into one publish, even if each has another origin of 64 characters
+const FEW_RANGES = 8;
 const UNPROVEN = /^(\w{8})-(\d+)[eo]?~unproven$/; // lists the strokes of an epoch, but only those up to a time
 
 /** A set of stroke numbers. Lookups take logarithmic time, whatever the number of ranges. */
@@ -32,7 +33,16 @@ export class NumberRanges {
   /** @param {Removes} removes Ranges in any order. */
   add(removes) {
     for (const origin in removes) {
-      this.all[origin] = joined([...(this.all[origin] ?? []), ...removes[origin]]);
+      const ranges = (this.all[origin] ??= []);
+      const more = removes[origin];
+      // Most removals have one range, which only concerns its neighbours.
+      if (more.length > FEW_RANGES) this.all[origin] = joined([...ranges, ...more]);
+      else
+        for (const range of more) {
+          const from = countWhile(ranges, ([, last]) => last < range[0] - 1);
+          const to = countWhile(ranges, ([first]) => first <= range[1] + 1);
+          ranges.splice(from, to - from, ...joined([...ranges.slice(from, to), range]));
+        }
       const [, epoch, latest] = UNPROVEN.exec(origin) ?? [];
       if (epoch) this.#unproven.set(epoch, (this.#unproven.get(epoch) ?? new Map()).set(origin, +latest));
     }

@@ -30,6 +30,7 @@ const LEAVE_AFTER_MS_MAX = 60_000;
  *   - A removal without data is held until the node has stored the channel's earlier additions, unless those wait for room.
  *   - Additions are held until the node has stored earlier cancelled ones. An undo would otherwise be painted below what it brings back.
  *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
+ *   - The versions of a step are skipped together, and only if none was sent and one later step replaces them all.
  * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
  *
  * @typedef {import('./outbox_entry.js').Entry} Entry
@@ -40,12 +41,13 @@ export class Outbox {
   trouble;
   /** How long the slowest line needs for the publishes that no node has answered. */
   transitMs = 0;
+  nextOp;
   #alarm;
   #inkmesh;
   #keeper;
   #parking;
   #store = (/** @type {Waiting} */ entry) => void this.#keeper.store(recordOf(entry));
-  #versions = new OutboxVersions(this.#store, (channel, removal) => this.add(channel, removal));
+  #versions = new OutboxVersions(this.#store, (channel, removal) => this.add(channel, [removal]));
   /**
    * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
    * The same for a frozen drawing, in which removals wait too.
@@ -59,7 +61,6 @@ export class Outbox {
   #unauthorized; // the error, while nodes refuse the client's token
   #leaveAfterMs = LEAVE_AFTER_MS;
   #pausedUntil = 0;
-  #nextOp;
 
   /** @param {import('./inkmesh_client.js').InkmeshClient} inkmesh */
   constructor(inkmesh) {
@@ -73,7 +74,7 @@ export class Outbox {
     this.#parking = new OutboxParking(inkmesh, this.#store);
     this.#keeper = new OutboxKeeper(inkmesh, () => this.load());
     inkmesh._storage?.onLost?.(() => this.#keeper.restore(this.#parking.all.map(recordOf)));
-    this.#nextOp = Math.floor(1_000 * clock.now()) + 1;
+    this.nextOp = Math.floor(1_000 * clock.now()) + 1;
   }
 
   get size() {
@@ -134,35 +135,63 @@ export class Outbox {
   }
 
   /**
+   * Adds publishes, which get consecutive ops from `nextOp` on. If one is invalid, none is added.
+   *
    * @param {string} channel
-   * @param {Pick<Entry, 'data' | 'removes' | 'replace' | 'after'>} content With `removes`, `data` may be undefined.
-   * @param {number} [replaced] The op of the version that this one replaces. Nothing follows from it if that waits no longer.
-   * @returns {{op: number, acked: Promise<object>}}
+   * @param {(Pick<Entry, 'data' | 'removes' | 'replace' | 'after'> & {replaced?: number})[]} contents With `removes`, `data` may be
+   *     undefined. `replaced`: the op of the version that this one replaces. Nothing follows from it if that waits no longer.
+   * @param {boolean} [isStep] Readers wait for all of them.
+   * @returns {{op: number, acked: Promise<object>}[]}
    */
-  add(channel, { data, removes, replace, after }, replaced) {
+  add(channel, contents, isStep) {
     checkChannel(channel);
-    checkSize('removes', removes, REMOVES_BYTES_MAX);
-    // A copy: nodes compare the data of repeated publishes.
-    const copy = JSON.parse(checkSize('a publish', { data, removes }, this.#inkmesh.dataBytesMax + MORE_BYTES_MAX));
-    if (!('data' in copy || removes)) throw new InkmeshError('bad_message', 'no JSON');
-    const { stamp } = this.#inkmesh._owner;
-    const entry = this.#waitingOf({ op: this.#nextOp, channel, ...copy, replace, after, ...stamp }, 0);
-    this.#entries.set(entry.op, entry);
-    if (removes || replaced) entry.drops = this.#keeper.drops.begun;
-    const previous = this.#entries.get(replaced);
-    if (previous && !isUnwanted(previous)) link(previous, entry);
-    this.#store(entry);
-    if (entry.previous) {
-      // The first version in the queue keeps its turn. Otherwise the last shapes of a large selection would not move during a drag.
-      // Over HTTP, such outdated versions would delay the last ones.
-      const keepsTurn = !previous.previous && this.#node && !this.#inkmesh._fallback.isOn;
-      if (isSpare(previous) && !keepsTurn) this.#drop(previous);
-      else this.#versions.removeCopies(previous);
-      this.#inkmesh.emit('_replaced', replaced);
-    }
+    const { dataBytesMax, _owner: owner } = this.#inkmesh;
+    const copies = contents.map(({ data, removes }) => {
+      checkSize('data', data, dataBytesMax);
+      checkSize('removes', removes, REMOVES_BYTES_MAX);
+      // A copy: nodes compare the data of repeated publishes.
+      const copy = JSON.parse(checkSize('a publish', { data, removes }, dataBytesMax + MORE_BYTES_MAX));
+      if (!('data' in copy || removes)) throw new InkmeshError('bad_message', 'no JSON');
+      return copy;
+    });
+    const { stamp } = owner;
+    const step = isStep ? { size: contents.length } : undefined;
+    /** The versions that are replaced, by their steps. @type {Map<object, Waiting[]>} */
+    const earlier = new Map();
+    const added = contents.map(({ removes, replace, after, replaced }, i) => {
+      const entry = this.#waitingOf({ op: this.nextOp, channel, ...copies[i], replace, after, ...stamp }, 0);
+      this.#entries.set(entry.op, entry);
+      entry.step = step;
+      if (removes || replaced) entry.drops = this.#keeper.drops.begun;
+      const previous = this.#entries.get(replaced);
+      if (previous && !isUnwanted(previous)) {
+        link(previous, entry);
+        const key = previous.step ?? previous;
+        earlier
+          .set(key, earlier.get(key) ?? [])
+          .get(key)
+          .push(previous);
+      }
+      this.#store(entry);
+      return entry;
+    });
+    for (const versions of earlier.values()) this.#replace(versions);
     this.#inkmesh._changed();
     this.pump();
-    return { op: entry.op, acked: entry.acked };
+    return added.map(({ op, acked }) => ({ op, acked }));
+  }
+
+  /** @param {Waiting[]} versions Of one step. They have just got successors. */
+  #replace(versions) {
+    const [{ step }] = versions;
+    if (step) step.isReplaced = versions.length === step.size;
+    // The first version in the queue keeps its turn. Otherwise the last shapes of a large selection would not move during a drag.
+    // Over HTTP, such outdated versions would delay the last ones.
+    const keepsTurn = versions.every(({ previous }) => !previous) && this.#node && !this.#inkmesh._fallback.isOn;
+    for (const version of versions) {
+      if (isSpare(version) && !keepsTurn) this.#drop(version);
+      else this.#versions.removeCopies(version);
+    }
   }
 
   /**
@@ -300,6 +329,7 @@ export class Outbox {
     if (!this.#inkmesh._request(publish, (answer) => this.#answered(entry, answer))) return false;
     entry.dueAt = now + Math.min(ACK_MS * 1.5 ** sent, ACK_MS_MAX) + this.transitMs;
     ++entry.sent;
+    if (entry.step) entry.step.isBegun = true;
     return true;
   }
 
@@ -381,7 +411,7 @@ export class Outbox {
     const kept = { ...entry, bytes: JSON.stringify(entry).length, sent, addedAt, dueAt: 0, copies: [] };
     kept.acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
     kept.acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise
-    this.#nextOp = Math.max(this.#nextOp, entry.op + 1);
+    this.nextOp = Math.max(this.nextOp, entry.op + 1);
     if (this.#unauthorized) kept.refuse(this.#unauthorized);
     return kept;
   }

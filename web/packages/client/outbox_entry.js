@@ -25,6 +25,7 @@
  * @property {boolean} [isFrozen] Its last attempt was refused because the drawing is frozen.
  * @property {boolean} [isGuess] Its owner is.
  * @property {boolean} [isLoaded] An earlier page has made it.
+ * @property {{size: number, isBegun?: boolean, isReplaced?: boolean}} [step] Shared by the publishes that readers show together.
  * @property {Waiting} [previous] The version that it replaces, while that waits.
  * @property {Waiting} [next] The version that replaces it.
  * @property {{origin: string, seq: number, node: string, isRemoved?: boolean}[]} copies Its known numbers, and who has told each.

@@ -85,7 +85,8 @@ export function link(previous, next) {
 }
 
 /** A replaced version that no node has. While the owner of its successor is a guess, it may be another person's last one. */
-export const isSpare = (/** @type {Waiting} */ { sent, isGuess, next }) => !sent && next && (isGuess || !next.isGuess);
+export const isSpare = (/** @type {Waiting} */ { sent, isGuess, next, step }) =>
+  !sent && next && (isGuess || !next.isGuess) && (!step || (step.isReplaced && !step.isBegun));
 
 /** All that several `removes` name. Undefined if that is nothing. @param {...(Removes | undefined)} parts */
 export function joinRemoves(...parts) {

@@ -43,8 +43,8 @@ const PLACE_AND_TOOLS = /^(scroll[XY]|zoom|currentItem.*)$/;
  */
 
 /**
- * Connects Excalidraw editors with a channel. A finished change is a stroke, which removes those of the versions that the
- * person has seen. README.md describes the format.
+ * Connects Excalidraw editors with a channel. A finished change is a stroke, which replaces the element's other
+ * versions. README.md describes the format.
  */
 export class ExcalidrawBinding {
   #drawing;
@@ -96,10 +96,7 @@ export class ExcalidrawBinding {
     this.#drawing = editor;
     this.#client = editor.client;
     this.#onState = onState;
-    const arrived = (id, stroke) => {
-      for (const scene of this.#scenes.values()) scene.arrived(id, stroke);
-    };
-    this.#versions = new Versions(editor, arrived, () => this.#later('show', SHOW_MS));
+    this.#versions = new Versions(editor);
     this.#images = new Images(editor, () => this.#later('show', SHOW_MS), layer);
     this.#people = new People(editor, name, {
       pointers: () => this.#later('point', SHOW_MS),
@@ -137,10 +134,8 @@ export class ExcalidrawBinding {
     const report = () => this.#later('report', SHOW_MS);
     const { channel, subscription } = this.#drawing;
     this.#ends.push(
-      this.#drawing.on('changed', () => {
-        this.#versions.refresh();
-        this.#later('show', SHOW_MS);
-      }),
+      this.#versions.close,
+      this.#drawing.on('changed', () => this.#later('show', SHOW_MS)),
       this.#drawing.on('deleted', report),
       subscription.on('state', () => {
         // An empty board that opens after its editor has no other news. Without this, the view would jump to the first shape.
@@ -161,7 +156,7 @@ export class ExcalidrawBinding {
       }),
       this.#client.on('_leaving', () => this.#store(() => true)),
       this.#client.on('_switched', (isOther) => this.#switched(isOther)),
-      this.#client.on('ack', (publish, ack) => publish.channel === channel && this.#acknowledged(publish, ack)),
+      this.#client.on('ack', (publish, ack) => publish.channel === channel && this.#acknowledged(ack)),
       this.#client.on('refused', (publish, error) => publish.channel === channel && this.#refused(publish, error)),
     );
   }
@@ -530,16 +525,14 @@ export class ExcalidrawBinding {
 
   /** Other changes wait in the client. @param {boolean} isOther It has another person, who must not undo the last one's steps. */
   #switched(isOther) {
-    this.#versions.load();
     if (isOther) for (const { api } of this.#scenes.keys()) api.history.clear();
     if (isOther) this.#show();
     else this.#later('show', SHOW_MS);
   }
 
-  #acknowledged(publish, ack) {
+  #acknowledged(ack) {
     this.#copies = ack.copies ?? this.#copies;
     this.#error = undefined;
-    if (this.#versions.acknowledged(publish, ack)) this.#later('show', SHOW_MS);
     this.#later('report', SHOW_MS);
   }
 
@@ -547,7 +540,6 @@ export class ExcalidrawBinding {
     // Without a token, only nodes know whether #expunge() is allowed. The person can still draw.
     if (error.code === 'forbidden' && Object.keys(publish.removes ?? {}).some((name) => name.endsWith('~expunged')))
       return;
-    this.#versions.refused(publish);
     this.#error = error.message;
     if (error.code === 'forbidden') this.readOnly = true;
     this.#later('show', SHOW_MS);

@@ -1,4 +1,5 @@
 import simplify from 'simplify-js';
+import { mergeFields, stampsOf } from '../client/shapes.js';
 
 /**
  * An element of Excalidraw, as it is stored. Of a deleted element, only these four properties are left.
@@ -6,9 +7,10 @@ import simplify from 'simplify-js';
  * @typedef {{id: string, version: number, versionNonce: number, isDeleted?: boolean, [property: string]: any}} Element
  *
  * The data of a stroke: one version of an element, the names of the properties that this version has changed, and its author's name.
- * Without names of properties, it has changed all.
+ * Without names of properties, it has changed all. `changed` has the version that has last changed each other property, and `since` that
+ * of the rest.
  *
- * @typedef {{e: Element, c?: string[], by?: string}} ElementData
+ * @typedef {{e: Element, c?: string[], since?: number, changed?: Record<string, number>, by?: string}} ElementData
  */
 
 const STAMPS = new Set(['version', 'versionNonce', 'updated']);
@@ -144,31 +146,53 @@ export function withoutGone(scene, gone) {
 }
 
 /**
+ * Merges versions by the Editor's rule, with Excalidraw's version numbers as stamps.
+ *
+ * @param {ElementData[]} versions Not deleted.
+ */
+function merge(versions) {
+  const isPartial = ({ c }) => isListOf(isText)(c);
+  // Where one version does not tell the age of its other properties, the newest version decides them.
+  const isDated = versions.every((data) => !isPartial(data) || Number.isFinite(data.since));
+  const all = Object.assign({}, ...versions.map(({ e }) => e)); // a version also says which properties are missing
+  const states = [...versions].sort(byAge).map((data) => {
+    const { e: fields, c: names, since, changed } = data;
+    if (!isPartial(data)) return { fields, stamps: stampsOf(all, fields.version, undefined) };
+    // A new element can be published again with the same number, which overrides the properties inherited from its first form.
+    const stamps = isDated ? stampsOf(all, since - 0.5, changed) : stampsOf(all, -0.5, undefined);
+    for (const name of names) stamps.set(name, fields.version);
+    return { fields, stamps };
+  });
+  return mergeFields(states);
+}
+
+/**
  * Joins the versions of an element that people made without knowing of each other: one may have moved it while another gave it
- * a colour. Of a property that several have changed, the newest version counts. The order of the versions does not matter, so
- * all clients show the same element.
+ * a colour. The order of the versions does not matter, so all clients show the same element.
  *
  * @param {ElementData[]} versions Usually one.
  * @returns {Element | undefined} Undefined if there are no versions.
  */
 export function join(versions) {
   if (versions.length < 2) return versions[0]?.e;
-  const sorted = [...versions].sort(byAge).reverse();
-  const newest = sorted[0].e;
+  const newest = [...versions].sort(byAge).at(-1).e;
   if (newest.isDeleted) return newest;
-  const changed = new Map();
-  let base = newest;
-  let versionNonce = 0;
-  for (const { e: element, c: names } of sorted) {
-    if (element.isDeleted) continue;
-    versionNonce = (versionNonce + element.versionNonce) % 2 ** 31; // another mixture is another version
-    if (!isListOf(isText)(names)) {
-      base = element;
-      break;
-    }
-    for (const name of names) if (!changed.has(name)) changed.set(name, element[name]);
-  }
-  return { ...base, ...Object.fromEntries(changed), version: newest.version, versionNonce };
+  const present = versions.filter(({ e }) => !e.isDeleted);
+  const versionNonce = present.reduce((sum, { e }) => (sum + e.versionNonce) % 2 ** 31, 0); // another mixture is another version
+  return { ...merge(present).fields, id: newest.id, version: newest.version, versionNonce };
+}
+
+/**
+ * The fields `since` and `changed` of the successor of some versions.
+ *
+ * @param {ElementData[]} versions
+ * @param {string[]} names The properties that it changes.
+ */
+export function agesOf(versions, names) {
+  const { stamps } = merge(versions.filter(({ e }) => !e.isDeleted));
+  const since = Math.ceil(stamps.get('id') ?? 0) || 0;
+  const changed = [...stamps].filter(([name, stamp]) => stamp > since && !names.includes(name));
+  return { since, changed: changed.length > 0 ? Object.fromEntries(changed) : undefined };
 }
 
 /**

@@ -5,7 +5,6 @@ import { StandIns } from './notices.js';
 import { differs, placeOf, repair, showsNothing } from './repair.js';
 import { componentOf, keepElements } from './undo.js';
 
-const DATA_BYTES_MAX = 65_536; // of a stroke, if the client does not say it
 const [PHONE_PX, PHONE_MARGIN_PX, PHONE_BARS_PX] = [730, 16, 140]; // below this width, the editor has bars above and below
 const ZOOM_MIN = 0.1; // the editor's
 const LINE_BYTES_LEFT = 5_000; // for all that a stroke has beside a handwritten line
@@ -30,10 +29,10 @@ export class Scene {
   #api;
   #board;
   /**
-   * The elements that the editor shows, by id: the version, the strokes that it comes from, and the nonce and a copy of the editor's
+   * The elements that the editor shows, by id: the version, the newest stored one at that time, and the nonce and a copy of the editor's
    * element. `isStale`: readers show the stored version differently, so this editor gets it back.
    *
-   * @type {Map<string, {source?: import('./elements.js').Element, seen: object[], nonce: number, before: object, isStale?: boolean}>}
+   * @type {Map<string, {source?: import('./elements.js').Element, basis?: object, nonce: number, before: object, isStale?: boolean}>}
    */
   #shown = new Map();
   /** The editor's elements that were changed here and are not stored. @type {readonly any[]} */
@@ -121,12 +120,12 @@ export class Scene {
     const before = this.changed.length;
     const end = performance.now() + ms;
     let isOver = false;
-    this.changed = this.changed.filter((element) => {
-      if (isOver || !isFinished(element)) return true;
-      const isLeft = !this.#publish(element);
+    const published = this.#publish(this.changed, (element) => {
+      if (isOver || !isFinished(element)) return false;
       isOver = performance.now() >= end;
-      return isLeft;
+      return true;
     });
+    this.changed = this.changed.filter((element) => !published.has(element));
     return isOver && this.changed.length < before;
   }
 
@@ -157,22 +156,16 @@ export class Scene {
   /** The stored version that was the last before a change. */
   before = (id) => this.#shown.get(id)?.before;
 
-  /** A change of this person has come back as a stroke. */
-  arrived(id, stroke) {
-    const shown = this.#shown.get(id);
-    if (shown) shown.seen = [...shown.seen, stroke];
-  }
-
   /**
    * Stores changed elements that have vanished from the editor: it was unmounted, or an application or a file has replaced the scene. If
    * they were resized to nothing, they are deleted.
    */
   #rescue(elements) {
-    for (const element of elements) {
-      const isSmall = showsNothing(repair(element));
-      if (isSmall && this.#shown.has(element.id)) this.#publish({ ...element, isDeleted: true });
-      else if (!isSmall) this.#publish(element);
-    }
+    const kept = elements.flatMap((element) => {
+      if (!showsNothing(repair(element))) return [element];
+      return this.#shown.has(element.id) ? [{ ...element, isDeleted: true }] : [];
+    });
+    this.#publish(kept, () => true);
   }
 
   /** Whether this person is changing an element, or is about to. It must not change under their hand. */
@@ -183,40 +176,49 @@ export class Scene {
     return isChanged || Boolean(appState.selectedElementIds[element.id]);
   }
 
-  /** @returns {boolean} False if the element is not complete yet, or if the page has a fault. */
-  #publish(element) {
-    if (isIncomplete(element)) return false;
+  /** @returns {Set<object>} The wanted elements that are complete. None if the page has a fault. */
+  #publish(elements, isWanted) {
+    const changes = [];
+    const shown = new Map();
+    try {
+      for (const element of elements)
+        if (!isIncomplete(element) && isWanted(element)) shown.set(element, this.#describe(element, changes));
+      this.#board.versions.write(changes);
+    } catch (error) {
+      console.warn('inkmesh: changes are handed over again later:', error);
+      return new Set();
+    }
+    for (const [{ id }, entry] of shown) this.#shown.set(id, entry);
+    return new Set(shown.keys());
+  }
+
+  /** Adds an element's next version to `changes`, and returns what the editor then shows of it. */
+  #describe(element, changes) {
     const { client, versions, people, excalidraw } = this.#board;
     const { id, versionNonce: nonce } = element;
-    const bytesMax = (client['dataBytesMax'] ?? DATA_BYTES_MAX) - LINE_BYTES_LEFT;
+    const bytesMax = client.dataBytesMax - LINE_BYTES_LEFT;
     if (element.type === 'freedraw' && repair(element).type === 'freedraw') shortenLine(element, bytesMax);
     const repaired = repair(element);
     if (repaired.points && JSON.stringify(repaired).length > bytesMax) shortenLine(repaired, bytesMax);
     const newest = versions.newest(id);
-    const last = this.#shown.get(id);
-    const { source, seen = [], before } = last ?? {};
-    const shown = { source: newest, seen, nonce, before: { ...element }, isStale: false };
-    this.#shown.set(id, shown);
+    const { source, basis, before } = this.#shown.get(id) ?? {};
+    const shown = { source: newest, basis, nonce, before: { ...element }, isStale: false };
     this.refusals.delete(id);
-    if ((!newest || newest.isDeleted) && showsNothing(repaired)) return true;
+    if ((!newest || newest.isDeleted) && showsNothing(repaired)) return shown;
     // The editor gives new indices to elements with equal ones. They count when a person changes the order.
     const index = source?.index && element.index === before['index'] ? placeOf(source) : repaired.index;
     const known = (people.live.get(id, newest) ?? newest)?.version ?? 0;
     const old = source && { ...before, index: source.index };
     try {
-      shown.source = versions.publish({ ...repaired, index }, { seen, before: old }, known, people.name);
-      const read = shown.source.isDeleted ? undefined : excalidraw.restore(shown.source);
-      shown.isStale = read !== undefined && (differs(element, read) || repaired.index !== element.index);
-      return true;
+      const { own, ...change } = versions.next({ ...repaired, index }, { before: old, basis }, known, people.name);
+      const read = own.isDeleted ? undefined : excalidraw.restore(own);
+      shown.isStale = change.data.e !== own || (read && (differs(element, read) || repaired.index !== element.index));
+      changes.push(change);
+      return { ...shown, source: own, basis: { ...own, versionNonce: change.data.e === own ? nonce : NaN } };
     } catch (error) {
-      if (error.code) {
-        this.refusals.set(id, error.message); // too large: only this editor shows it
-        return true;
-      }
-      console.warn('inkmesh: a change is handed over again later:', error);
-      if (last) this.#shown.set(id, last);
-      else this.#shown.delete(id);
-      return false;
+      if (!error.code) throw error;
+      this.refusals.set(id, error.message); // too large: only this editor shows it
+      return shown;
     }
   }
 
@@ -227,7 +229,6 @@ export class Scene {
     const api = this.#api;
     const { versions, people } = this.#board;
     const appState = api.getAppState();
-    const { elements: stored } = versions.stored;
     this.#background.show(api, versions.background);
     const { live } = people;
     const scene = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
@@ -248,9 +249,11 @@ export class Scene {
       const shown = this.#shown.get(id);
       const isHeld = held.has(id);
       const wanted = derived.get(id) ?? version;
-      if (isHeld || (element && !shown.isStale && isSameVersion(wanted, shown.source))) {
+      // The editor's undo needs a deleted element, also if a full drawing has no stroke of it.
+      const isKept = () => (!shown.isStale && isSameVersion(wanted, shown.source)) || (!wanted && element.isDeleted);
+      if (isHeld || (element && isKept())) {
         next.push({ element, index: isHeld || !wanted || wanted.isDeleted ? element.index : placeOf(wanted), isHeld });
-        if (!isHeld) shown.seen = stored.get(id) ?? [];
+        if (!isHeld) shown.basis = versions.newest(id);
         continue;
       }
       const fresh = wanted && this.#restored(wanted, element);
@@ -299,13 +302,12 @@ export class Scene {
     }
     const elements = next.map(({ element }) => element);
     this.#api.updateScene(/** @type {any} */ ({ elements, captureUpdate: 'NEVER', isRepaired: true }));
-    const { elements: stored } = this.#board.versions.stored;
     for (const { element, source, isHeld } of next) {
       const shown = this.#shown.get(element.id);
       if (isHeld || (!source && shown.nonce === element.versionNonce)) continue;
       this.#shown.set(element.id, {
         source: source ?? shown.source,
-        seen: source ? (stored.get(element.id) ?? []) : shown.seen,
+        basis: source ? this.#board.versions.newest(element.id) : shown.basis,
         nonce: element.versionNonce,
         before: { ...element },
       });
@@ -327,7 +329,7 @@ export class Scene {
   }
 }
 
-const REFUSED = { source: { id: '', version: 0, versionNonce: 0 }, seen: [], before: {} };
+const REFUSED = { source: { id: '', version: 0, versionNonce: 0 }, before: {} };
 
 function compareEntries(a, b) {
   if (a.index !== b.index) return (a.index ?? '') < (b.index ?? '') ? -1 : 1;

@@ -1,54 +1,34 @@
-// A setting of a board or pad, such as its title. It is one stroke, which replaces the earlier ones and is not part of undo.
-import { removesOf } from '../../packages/excalidraw/elements.js';
-
-/** @typedef {{data?: any, user?: string}} Stroke */
+// A setting of a board or pad, such as its title. It is one shape, whose changes are not part of undo.
 
 export class DrawingSetting {
   #drawing;
-  #isSetting;
-  /** This client's last stroke, until a node has sent it back. @type {{op: number, data?: any, ack?: any} | undefined} */
-  #own;
+  #name;
 
-  /** @param {import('../../packages/client/editor.js').Editor} drawing @param {(stroke: Stroke) => boolean} isSetting */
-  constructor(drawing, isSetting) {
+  /**
+   * @param {import('../../packages/client/editor.js').Editor} drawing
+   * @param {string} name
+   * @param {(stroke: {data?: any}) => boolean} isSetting
+   */
+  constructor(drawing, name, isSetting) {
     this.#drawing = drawing;
-    this.#isSetting = isSetting;
-    const { client, channel } = drawing;
-    this.#own = client.waiting.findLast((one) => one.channel === channel && !one.cancelled && isSetting(one));
-    client.on('ack', ({ op }, ack) => {
-      if (this.#own?.op === op) this.#own = { ...this.#own, ack };
-    });
-    client.on('refused', ({ op }) => {
-      if (this.#own?.op === op) this.#own = undefined;
-    });
+    this.#name = name;
+    drawing._group((stroke) => (isSetting(stroke) ? name : undefined));
   }
 
-  /** This client's stroke, while the drawing lacks it. @returns {Stroke | undefined} */
-  get pending() {
-    const ack = this.#own?.ack;
-    if (ack && (ack.removed || this.#drawing.subscription.cursor[ack.origin] >= ack.seq)) this.#own = undefined;
-    return this.#own ?? this.#drawing.waiting.findLast(this.#isSetting);
-  }
-
-  /** In painting order. */
-  get stored() {
-    return this.#drawing.strokes.filter(this.#isSetting);
+  /** The last one counts. It may be this client's, and still wait. @returns {readonly {data?: any, user?: string, origin?: string}[]} */
+  get versions() {
+    return this.#drawing._versions(this.#name);
   }
 
   /** @param {object} data */
   publish(data) {
-    const { client, channel } = this.#drawing;
-    const earlier = [...this.stored, this.#own?.ack ?? {}];
-    this.#own = { op: client._publish(channel, { data, removes: removesOf(earlier) }, this.#own?.op).op, data };
+    this.#drawing._write([{ name: this.#name, data }]);
   }
 
   /** @param {() => void} listener Is called now, and whenever the setting may have changed. */
   watch(listener) {
-    const { client, subscription } = this.#drawing;
     this.#drawing.on('changed', listener);
-    subscription.on('live', listener);
-    client.on('ack', listener);
-    client.on('refused', listener);
+    this.#drawing.subscription.on('live', listener);
     listener();
   }
 }

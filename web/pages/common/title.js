@@ -1,6 +1,9 @@
 // Titles of boards and pads. web/README.md describes their strokes.
 import { DrawingSetting } from './drawing_setting.js';
 
+/** The Editor's name for the title's shape. */
+export const TITLE = 'title';
+
 /** In UTF-16 code units, as the attribute `maxlength` counts. */
 export const TITLE_LENGTH_MAX = 200;
 
@@ -30,12 +33,12 @@ export const isTitle = ({ data }) => typeof data?.title === 'string' && Array.is
 export class DrawingTitle extends DrawingSetting {
   /** @param {import('../../packages/client/editor.js').Editor} drawing */
   constructor(drawing) {
-    super(drawing, isTitle);
+    super(drawing, TITLE, isTitle);
   }
 
   /** Empty if there is none. */
   get value() {
-    return cleanTitle((this.pending ?? this.stored.at(-1))?.data.title);
+    return cleanTitle(this.versions.at(-1)?.data.title);
   }
 
   /** @param {string} title @param {string} [by] The person's name, for the history. */

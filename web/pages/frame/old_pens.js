@@ -10,11 +10,15 @@ import { DrawingSetting } from '../common/drawing_setting.js';
 
 /** @param {import('../../packages/client/editor.js').Editor} drawing @returns {OldPens} */
 export function oldPensOfDrawing(drawing) {
-  const setting = new DrawingSetting(drawing, ({ data }) => typeof data?.pens === 'string' && Array.isArray(data.gone));
+  const setting = new DrawingSetting(
+    drawing,
+    'pens',
+    ({ data }) => typeof data?.pens === 'string' && Array.isArray(data.gone),
+  );
   return {
     areDown() {
-      const { stored } = setting;
-      return !setting.pending && (stored.findLast(({ user }) => user) ?? stored.at(-1))?.data.pens === 'down';
+      const { versions } = setting;
+      return (versions.findLast(({ user, origin }) => user || !origin) ?? versions.at(-1))?.data.pens === 'down';
     },
     end: () => setting.publish({ pens: 'up', gone: [] }),
     watch: (listener) => setting.watch(listener),

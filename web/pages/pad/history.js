@@ -3,7 +3,7 @@ import { Emitter } from '../../packages/client/emitter.js';
 import { element } from '../common/dom.js';
 import { HistoryPage } from '../history/page.js';
 import { personLabel } from '../common/person_label.js';
-import { restorePad } from './restore_pad.js';
+import { restorePad, returning } from './restore_pad.js';
 import { showsAny } from '../history/reveal.js';
 import { placeOf } from '../../packages/history/timeline.js';
 import { titleIn, titleKind } from '../history/title.js';
@@ -166,7 +166,7 @@ class PadHistory extends HistoryPage {
       return;
     }
     this.close();
-    drawing.draw(...lost.map(this.#restore));
+    drawing._change(returning(drawing, lost, this.#restore));
     this.#todaysView.set(this.#view.place);
     this.#say(texts.broughtBack.replace('{n}', String(lost.length)));
   }

@@ -1,5 +1,5 @@
 // "Back to how it was" on a pad.
-import { isTitle, titleData } from '../common/title.js';
+import { TITLE, titleData } from '../common/title.js';
 import { placeOf as namedPlace } from '../common/ink.js';
 import { placeOf } from '../../packages/history/timeline.js';
 import { titleIn } from '../history/title.js';
@@ -26,16 +26,21 @@ export function restorePad(drawing, then, restore, title) {
     later.get(key).push(line);
   }
   const lost = then.filter((line) => line.ink && !later.get(keyOf(line))?.shift());
-  const drawn = lost.map((line) => restore(line));
-  const erased = [...later.values()].flat();
-  const isRenamed = titleIn(then) !== title;
-  if (isRenamed) drawn.push(titleData(titleIn(then)));
-  if (drawn.length + erased.length === 0) return false;
-  drawing.draw(...drawn);
-  drawing.erase(erased, { sameStep: true });
-  if (isRenamed) drawing.erase(today.filter(isTitle), { sameStep: true });
-  return true;
+  const changes = [...drawing._erasures([...later.values()].flat()), ...returning(drawing, lost, restore)];
+  if (titleIn(then) !== title) changes.push({ name: TITLE, data: titleData(titleIn(then)) });
+  drawing._change([...new Map(changes.map((change) => [change.name, change])).values()]);
+  return changes.length > 0;
 }
+
+/**
+ * The changes that bring lines back. They are versions of the old shapes, so no undo or second restore draws them twice.
+ *
+ * @param {import('../../packages/client/editor.js').Editor} drawing
+ * @param {any[]} lines
+ * @param {(stroke: Line) => any} restore
+ */
+export const returning = (drawing, lines, restore) =>
+  lines.map((line) => ({ name: drawing._nameOf(line), data: restore(line) }));
 
 /** The place alone does not identify a line, because anybody can draw another one there. @param {Line} line */
 function keyOf({ data, place, ts, origin, seq }) {

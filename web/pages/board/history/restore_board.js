@@ -1,7 +1,7 @@
 // "Back to how it was" on a board. It changes strokes and not the editor's scene: thousands of shapes are then erased with a few messages,
 // which also a full board accepts, and the editor does not adjust what comes back.
 import { randomClient } from '../../../packages/client/identity.js';
-import { isTitle } from '../../common/title.js';
+import { TITLE } from '../../common/title.js';
 import { changesOf, isSameVersion, join, readStrokes, renameIds } from '../../../packages/excalidraw/elements.js';
 import { repairColor } from '../../../packages/excalidraw/properties.js';
 import { repair } from '../../../packages/excalidraw/repair.js';
@@ -37,8 +37,8 @@ export function restoreBoard(board, timeline, ts) {
   const then = stateOf(timeline.at(ts));
   let before = stateNow(board);
   if (then.title !== before.title) {
+    versions.write([{ name: TITLE }]); // the new title may have to wait for room
     if (then.title) board.frame.rename(then.title);
-    drawing.erase(drawing.strokes.filter(isTitle)); // the new title replaces these, but it may have to wait for room
   }
   const wanted = { ...then, elements: withNewIds(then.elements, versions.stored.gone) };
   const images = imagesAt(timeline, ts);
