@@ -5,10 +5,10 @@ import { minify } from 'terser';
  * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
   'accepted addedAt adopt arrived ask begun busy bytes channelDeleted check connected deliver disconnected doubt ' +
-  'drop drops dueAt end entries fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess ' +
+  'drop drops dueAt end fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess ' +
   'isLive isLoaded isOn isRefusal isRemoved isSilent latest learn leave network numbered numbers order park parked ' +
   'polls previous pump ranked receive refuse refused removeCopies renew resolve restMs run search sent setAtMost setNext ' +
-  'settle shape silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf ' +
+  'settle silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf ' +
   'versions watchPresence way welcome worse written';
 
 /**
