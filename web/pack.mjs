@@ -48,7 +48,10 @@ const PACKAGES = {
   async excalidraw() {
     const folder = path.join(packages, 'excalidraw');
     const scripts = (await readdir(folder)).filter((name) => name.endsWith('.js'));
-    const read = async (name) => /** @type {[string, Buffer]} */ ([name, await readFile(path.join(folder, name))]);
+    const read = async (name) => {
+      const source = await readFile(path.join(folder, name), 'utf8');
+      return /** @type {[string, string]} */ ([name, source.replace("'../client/inkmesh.js'", "'inkmesh-client'")]);
+    };
     return new Map([...(await Promise.all(scripts.map(read))), ...types().excalidraw]);
   },
   socketio: () => socketioFiles(ts),

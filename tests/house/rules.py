@@ -71,7 +71,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
 WEB_LAYERS: dict[str, tuple[str, ...]] = {
     'packages/client': (),
     'packages/encrypted': ('packages/client',),
-    'packages/excalidraw': (),  # it is installed by itself, and imports inkmesh-client by that name
+    'packages/excalidraw': ('packages/client',),  # only its entry, which pack.mjs turns into inkmesh-client
     'packages/history': ('packages/client',),
     'packages/server': ('packages/client',),
     'packages/socketio': ('packages/client',),

@@ -1,5 +1,5 @@
 import simplify from 'simplify-js';
-import { mergeFields, stampsOf } from '../client/shapes.js';
+import { _mergeFields as mergeFields, _stampsOf as stampsOf } from '../client/inkmesh.js';
 
 /**
  * An element of Excalidraw, as it is stored. Of a deleted element, only these four properties are left.

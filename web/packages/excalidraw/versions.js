@@ -1,4 +1,4 @@
-import { checkSize } from '../client/errors.js';
+import { _checkSize as checkSize } from '../client/inkmesh.js';
 import {
   agesOf,
   changedNames,
