@@ -7,7 +7,7 @@ const INTERNAL =
   'accepted addedAt adopt arrived ask begun busy bytes channelDeleted check connected deliver disconnected doubt ' +
   'drop drops dueAt end fail failed failedAt given hasNews interrupt inTurn isBehind isCancelled isGuess ' +
   'isLive isLoaded isOn isRefusal isRemoved isSilent latest learn leave network numbered numbers order park parked ' +
-  'polls previous pump ranked receive refuse refused removeCopies renew resolve restMs run search sent setAtMost setNext ' +
+  'polls previous pump ranked receive refuse refused removeCopies renew restMs run search sent setAtMost setNext ' +
   'settle silenceMs skip socket Socket stamp stop store suppose take transitMs unauthorized until urlOf ' +
   'versions watchPresence way welcome worse written';
 
