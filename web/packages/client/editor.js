@@ -40,6 +40,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  * @typedef {object} EditorEvents
  * @property {[changed: ReadonlyMap<string, Readonly<T> | undefined>]} shapes
  * @property {[same: number]} changed
+ * @property {[people: readonly Readonly<import('./presence.js').PresentPerson>[]]} people
  * @property {[]} steps
  * @property {[strokes: import('./drawing.js').DrawnStroke<T>[]]} arrived
  * @property {[error: import('./errors.js').InkmeshError]} refused
@@ -56,6 +57,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  * Events:
  *   - `shapes`(changed): a step of anybody has changed these shapes, by id. Undefined: deleted.
  *   - `changed`(same): `strokes` changed after the first `same` ones, or `waiting` did.
+ *   - `people`(people): somebody has come or gone, or has another name or presence state.
  *   - `steps`(): `canUndo` or `canRedo` may have changed.
  *   - `arrived`(strokes): strokes with data arrived.
  *   - `refused`(error): a node refused a change for ever, which is undone here. Or it refused the channel or the client's token.
@@ -91,7 +93,7 @@ export class Editor extends Emitter {
    * @param {import('./inkmesh_client.js').InkmeshClient} client Its `ready` must have resolved.
    * @param {string} channel
    * @param {object} [options]
-   * @param {boolean} [options.presence] As for client.subscribe().
+   * @param {boolean} [options.presence] With false, `people` stays empty and no presence state is sent.
    * @param {(stroke: object) => void} [options.prepare] Called once for each new stroke with its `data`, before it is in the
    *     drawing. It may add properties.
    * @param {(stroke: object) => unknown} [options.restore] Returns the data with which an erased stroke is drawn again.
@@ -101,7 +103,7 @@ export class Editor extends Emitter {
     super();
     const { _listenFirst, ...own } = /** @type {typeof options & {_listenFirst?: Function}} */ (options);
     checkOptions(own, 'presence prepare restore copy');
-    const { presence, prepare = () => {}, restore = ({ data }) => data, copy } = own;
+    const { presence = true, prepare = () => {}, restore = ({ data }) => data, copy } = own;
     this.channel = channel;
     this.client = client;
     this.#prepare = prepare;
@@ -119,6 +121,7 @@ export class Editor extends Emitter {
     const edited = (editor, change) => editor !== this && editor.channel === channel && change(this);
     this.subscription.on('closed', client.on('_edited', edited));
     this.#ends = [
+      this.subscription._presence.use((people) => this.emit('people', people)),
       client.on('ack', (publish, ack) => publish.channel === channel && this.#acked(publish, ack)),
       client.on('refused', (publish, error) => publish.channel === channel && this.#refused(publish, error)),
       client.on('unauthorized', (error) => this.emit('refused', error)),
@@ -147,6 +150,26 @@ export class Editor extends Emitter {
   /** Strokes of this client that no node has sent back yet. Paint them on top. @returns {readonly OwnStroke<T>[]} */
   get waiting() {
     return (this.#waitingList ??= [...this.#waiting.values()]);
+  }
+
+  /** The other clients that have the drawing open. An immutable snapshot. */
+  get people() {
+    return this.subscription._presence.people;
+  }
+
+  /** This client's state in the drawing, as others see it. */
+  get presence() {
+    return this.subscription._presence.own;
+  }
+
+  /**
+   * Changes fields of this client's state, such as its pointer or selection. It is not stored, and may be set as often as the pointer moves.
+   *
+   * @param {Record<string, any>} fields JSON values. `undefined` removes a field.
+   * @throws {InkmeshError} `too_large`
+   */
+  setPresence(fields) {
+    if (this.subscription.state !== 'closed') this.subscription._presence.set(fields);
   }
 
   get canUndo() {

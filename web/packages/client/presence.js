@@ -41,10 +41,8 @@ const NOTHING = Object.freeze({});
  *
  * Nodes say who is there. States travel as signals, which may be lost and which readers cannot send. So nobody asks for a state: each
  * client repeats its whole state, and a state that is not repeated expires. A client that never had a state sends nothing.
- *
- * @extends {Emitter<{people: [people: readonly Readonly<PresentPerson>[]]}>}
  */
-export class Presence extends Emitter {
+export class Presence {
   /** @type {readonly Readonly<PresentPerson>[]} */
   people = Object.freeze([]);
   /** @type {Readonly<Record<string, any>>} */
@@ -53,6 +51,7 @@ export class Presence extends Emitter {
   #inkmesh;
   #clock;
   #editors = 0;
+  #events = new Emitter();
   /** By client, in the order of arrival. `until` is finite after it has left. @type {Map<string, {entry: Person, until: number}>} */
   #listed = new Map();
   /** By client. @type {Map<string, Announcement & {until: number}>} */
@@ -69,7 +68,6 @@ export class Presence extends Emitter {
 
   /** @param {string} channel @param {import('./inkmesh_client.js').InkmeshClient} inkmesh */
   constructor(channel, inkmesh) {
-    super();
     this.#channel = channel;
     this.#inkmesh = inkmesh;
     this.#clock = inkmesh._clock;
@@ -84,7 +82,7 @@ export class Presence extends Emitter {
    * @returns {() => void} Ends this use.
    */
   use(listener) {
-    const off = this.on('people', listener);
+    const off = this.#events.on('people', listener);
     ++this.#editors;
     return () => void (off() && !--this.#editors && this.reset());
   }
@@ -201,7 +199,7 @@ export class Presence extends Emitter {
     });
     if (people.length === shown.size && people.every((person, i) => person === this.people[i])) return;
     this.people = Object.freeze(people);
-    this.emit('people', this.people);
+    this.#events.emit('people', this.people);
   }
 }
 
