@@ -72,6 +72,7 @@ export class Channel {
   /** Sends the request that the readers need next, unless it is on its way. */
   _ask() {
     if (this.state === 'closed') return;
+    if (this.#inkmesh._token.widenFor(this.#name, this._calls, ['read', 'write', 'admin'])) return this.#interrupt();
     const readers = this._readers;
     const unplaced = readers.filter((reader) => !reader._isPlaced);
     // New strokes count from the request on, so that start does not wait for others.

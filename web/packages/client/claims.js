@@ -14,3 +14,17 @@ export function readClaims(token) {
     return {}; // there is none, or nodes will refuse it
   }
 }
+
+/**
+ * Whether one of these rights is given for a channel.
+ *
+ * @param {Record<string, string>} channels The rights by channels, or by their beginning with `*` behind it.
+ * @param {string} channel
+ * @param {string[]} rights
+ */
+export function hasRight(channels, channel, rights) {
+  return Object.entries(channels).some(([pattern, right]) => {
+    const matches = pattern.endsWith('*') ? channel.startsWith(pattern.slice(0, -1)) : channel === pattern;
+    return matches && rights.includes(right);
+  });
+}

@@ -542,8 +542,8 @@ export class InkmeshClient extends Emitter {
   }
 
   /** @internal @param {string} channel */
-  _isOpen(channel) {
-    return this.#channels.has(channel);
+  _channelOf(channel) {
+    return this.#channels.get(channel);
   }
 
   /** @internal */

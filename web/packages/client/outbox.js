@@ -289,6 +289,7 @@ export class Outbox {
     this.transitMs = 0;
     if (!this.#node) return;
     if (now < this.#pausedUntil) return this.#alarm.set(this.#pausedUntil - now);
+    const { _token: token } = this.#inkmesh;
     let next = Infinity;
     let outstanding = 0;
     // HTTP requests overtake each other, so only one is on its way. The others stay unsent, and are dropped at no cost.
@@ -305,6 +306,7 @@ export class Outbox {
         this.#drop(entry);
         continue;
       }
+      if (token.holds(channel)) continue;
       if (refused !== entry) {
         if ((refused && (isAddition || refused.isFrozen)) || this.#entries.has(entry.after)) continue;
         // Later additions wait, too: they are painted in the order in which they are stored.
@@ -317,7 +319,9 @@ export class Outbox {
         if (isAddition && !isStored(entry) && entry.cancelled) unwanted.add(channel);
         this.transitMs += entry.bytes / SLOWEST;
       }
-      if (entry.dueAt <= now && !this.#send(entry, now)) return;
+      const isDue = entry.dueAt <= now;
+      if (isDue && token.widenFor(channel, this.#callsOf(entry), ['write', 'admin'])) continue;
+      if (isDue && !this.#send(entry, now)) return;
       next = Math.min(next, entry.dueAt);
     }
     if (next < Infinity) this.#alarm.set(next - now);
@@ -326,14 +330,14 @@ export class Outbox {
   #send(entry, now) {
     const { op, channel, data, removes, replace, sent } = entry;
     const publish = { type: 'publish', channel, op, retry: sent > 0 || undefined, data, removes, replace };
-    if (!this.#inkmesh._request(publish, (answer) => this.#answered(entry, answer))) return false;
+    if (!this.#inkmesh._request(publish, (answer, grant) => this.#answered(entry, answer, grant))) return false;
     entry.dueAt = now + Math.min(ACK_MS * 1.5 ** sent, ACK_MS_MAX) + this.transitMs;
     ++entry.sent;
     if (entry.step) entry.step.isBegun = true;
     return true;
   }
 
-  #answered(entry, answer) {
+  #answered(entry, answer, grant) {
     const { op, channel } = entry;
     const { type, code, origin, seq, removed } = answer;
     if (this.#entries.get(op) !== entry) return; // a repetition was answered before
@@ -348,17 +352,36 @@ export class Outbox {
       this.#delay(entry, answer);
     } else if (code === 'op_reused' && entry.lacksNumber) {
       this.#acknowledge(entry, { channel, removed: true }); // an earlier page has sent it with a number that the storage never got
-    } else if (code === 'forbidden' && entry.isLoaded && !this.#inkmesh._isOpen(channel)) {
-      // An earlier page has left it for another drawing, which this page's token need not allow.
-      for (const other of this.#entries.values())
-        if (other.channel === channel && other.isLoaded) this.#parking.park(other);
-      this.#inkmesh._changed();
+    } else if (code === 'forbidden') {
+      this.#forbidden(entry, answer, grant);
     } else {
       const error = new InkmeshError(code, answer.message);
       if (code === 'deleted') this.channelDeleted(channel, error);
       else this.#refuse(entry, error);
     }
     this.pump();
+  }
+
+  /** @param {Waiting} entry @param {{code: string, message: string}} error @param {import('./token.js').Grant} grant */
+  #forbidden(entry, { code, message }, grant) {
+    const { channel } = entry;
+    if (this.#inkmesh._token.widen(channel, this.#callsOf(entry), grant)) {
+      entry.dueAt = 0;
+      if (!--entry.sent && entry.cancelled) this.#drop(entry); // this attempt has stored nothing
+    } else if (entry.isLoaded && !this.#inkmesh._channelOf(channel)) {
+      // An earlier page has left it for another drawing, which this page's token need not allow.
+      for (const other of this.#entries.values()) {
+        if (other.channel !== channel || !other.isLoaded) continue;
+        other.calls = -1;
+        this.#parking.park(other);
+      }
+      this.#inkmesh._changed();
+    } else this.#refuse(entry, new InkmeshError(code, message));
+  }
+
+  /** For TokenSource.widen(). Opening a drawing is a new request for what waits in it. @param {Waiting} entry */
+  #callsOf({ channel, calls }) {
+    return Math.max(calls, this.#inkmesh._channelOf(channel)?._calls ?? -1);
   }
 
   #acknowledge(entry, ack) {
@@ -409,6 +432,7 @@ export class Outbox {
   #waitingOf(entry, sent) {
     const addedAt = this.#inkmesh._clock.now();
     const kept = { ...entry, bytes: JSON.stringify(entry).length, sent, addedAt, dueAt: 0, copies: [] };
+    kept.calls = this.#inkmesh._token._calls;
     kept.acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
     kept.acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise
     this.nextOp = Math.max(this.nextOp, entry.op + 1);

@@ -24,6 +24,7 @@
  * @property {number} [limit] The drawing's size limit, if that has delayed it.
  * @property {boolean} [isFrozen] Its last attempt was refused because the drawing is frozen.
  * @property {boolean} [isGuess] Its owner is.
+ * @property {number} calls The token's `_calls` when it was made. -1 after it was parked because even a new token did not allow it.
  * @property {boolean} [isLoaded] An earlier page has made it.
  * @property {{size: number, isBegun?: boolean, isReplaced?: boolean}} [step] Shared by the publishes that readers show together.
  * @property {Waiting} [previous] The version that it replaces, while that waits.

@@ -1,3 +1,4 @@
+import { hasRight, readClaims } from './claims.js';
 import { Alarm } from './clock.js';
 import { InkmeshError } from './errors.js';
 
@@ -36,6 +37,8 @@ export class TokenSource {
   #renewal;
   #inkmesh;
   #replaced = 0; // how often
+  /** Of the connection's token, if it can be read and nodes check it. @type {Record<string, string> | undefined} */
+  #rights;
   /** @type {Promise<Grant>} */
   #latest;
   /** Of the last `hello` or renewal. @type {Grant} */
@@ -84,9 +87,14 @@ export class TokenSource {
     this.stop();
     this.#wanted.clear();
     this._grant = this.#offered;
-    this.#inkmesh._owner.accepted(this._grant?.text);
-    if (!this.#canAsk || seconds === undefined) return;
-    const ms = seconds * 1_000;
+    const isRenewable = this.#canAsk && seconds !== undefined;
+    this.#rights = isRenewable ? readClaims(this._grant.text).channels : undefined;
+    if (isRenewable) this.#renewBefore(seconds * 1_000);
+    this.#inkmesh._owner.accepted(this._grant?.text); // last, because it sends publishes
+  }
+
+  /** @param {number} ms Until the token expires. */
+  #renewBefore(ms) {
     this.#usableUntil = this.#inkmesh._clock.now() + ms;
     // Clients that connected at the same moment do not all ask at the same moment.
     const early = RENEW_AT * ms * (0.9 + 0.1 * this.#inkmesh._clock.random());
@@ -109,19 +117,31 @@ export class TokenSource {
    * A request on the connection was `forbidden`. Gets another token, unless that is final.
    *
    * @param {string} channel
-   * @param {number} calls `_calls` when the request was made.
+   * @param {number} calls `_calls` when the request was made. Negative if it needs no further token.
    * @param {Grant} [grant] `_grant` when it was sent.
    * @returns {boolean} True if it must be repeated when the client has another token.
    */
   widen(channel, calls, grant = this._grant) {
     const now = this.#inkmesh._clock.now();
-    if (!this.#canAsk || (grant.number > calls && grant.channels.includes(channel))) {
+    if (!this.#canAsk || calls < 0 || (grant.number > calls && grant.channels.includes(channel))) {
       this.#pausedUntil = now + DENIED_MS;
       return false;
     }
     this.#wanted.add(channel);
     if (!this.#renewing) this.#renewal.setAtMost(Math.max(this.#pausedUntil - now, 0));
     return true;
+  }
+
+  /**
+   * As widen(), before a request is sent, if the token itself says that it lacks the right. Nodes close a connection after 100 refusals.
+   *
+   * @param {string} channel
+   * @param {number} calls
+   * @param {string[]} rights Each of them is enough.
+   */
+  widenFor(channel, calls, rights) {
+    const isKnown = this.#rights && this.#inkmesh._connection.welcome;
+    return isKnown && !hasRight(this.#rights, channel, rights) && this.widen(channel, calls);
   }
 
   /** Whether a channel's publishes must wait. Under the next token they would overtake those that this one has refused. */

@@ -1,4 +1,5 @@
 // Whether a person may draw, as far as a page can know it. Nodes decide.
+import { _hasRight as hasRight } from 'inkmesh-client';
 
 /**
  * Whether a token allows drawing in a channel. True if it cannot be read: a node will say why.
@@ -18,20 +19,6 @@ export function mayWrite({ channels }, channel) {
  */
 export function mayAdminister({ channels }, channel) {
   return !channels || hasRight(channels, channel, ['admin']);
-}
-
-/**
- * Whether one of these rights is given for a channel.
- *
- * @param {Record<string, string>} channels The rights by channels, or by their beginning with `*` behind it.
- * @param {string} channel
- * @param {string[]} rights
- */
-export function hasRight(channels, channel, rights) {
-  return Object.entries(channels).some(([pattern, right]) => {
-    const matches = pattern.endsWith('*') ? channel.startsWith(pattern.slice(0, -1)) : channel === pattern;
-    return matches && rights.includes(right);
-  });
 }
 
 /**

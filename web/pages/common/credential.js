@@ -1,5 +1,5 @@
 // The token with which an editor opens its drawing: that of the link in the address, or else the personal one of the drawing's owner.
-import { hasRight } from '../../packages/excalidraw/rights.js';
+import { hasRight } from '../../packages/client/claims.js';
 import { belongsTo, channelOf } from './address.js';
 import { identityOf } from './identity.js';
 import { NamedLink } from './named_link.js';

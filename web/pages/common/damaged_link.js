@@ -1,7 +1,6 @@
 // Undoes what mail programs and chats do to links. A name may have any characters, so it changes only if the link's token names
 // the repaired one, or if that has the form of a generated name.
-import { readClaims } from '../../packages/client/claims.js';
-import { hasRight } from '../../packages/excalidraw/rights.js';
+import { hasRight, readClaims } from '../../packages/client/claims.js';
 import { channelOf, isGenerated } from './address.js';
 
 const ROOM_BYTES_MAX = 1_000;

@@ -1,8 +1,7 @@
 // The token behind the `#` of the page's address: `/?board=abc123#token=…`. Browsers do not send that part, so it is in no
 // server's log.
 
-import { readClaims } from '../../packages/client/claims.js';
-import { hasRight } from '../../packages/excalidraw/rights.js';
+import { hasRight, readClaims } from '../../packages/client/claims.js';
 
 export { readClaims };
 

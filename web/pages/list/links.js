@@ -1,7 +1,7 @@
 // The addresses to which the start page leads.
 import { channelOf, homeAddress } from '../common/address.js';
 import { hasExpired, readClaims } from '../common/token.js';
-import { hasRight } from '../../packages/excalidraw/rights.js';
+import { hasRight } from '../../packages/client/claims.js';
 
 const PAGES = { board: '', encrypted: 'encrypted', pad: 'pad', text: 'text' };
 const ROOM_BYTES_MAX = 1_000;

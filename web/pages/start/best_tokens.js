@@ -2,7 +2,7 @@
 // page at somebody's computer does not leave her token there.
 import { belongsTo, channelOf } from '../common/address.js';
 import { hasExpired, readClaims } from '../common/token.js';
-import { hasRight } from '../../packages/excalidraw/rights.js';
+import { hasRight } from '../../packages/client/claims.js';
 import { idOf, placesOfDrawing } from '../common/entries.js';
 
 /** Of the tokens that open many drawings, only so many are compared with each entry. */

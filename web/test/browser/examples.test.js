@@ -203,7 +203,7 @@ test('a back end draws over HTTP', async () => {
 
 test('every piece of code in docs/reference/javascript.md runs', async () => {
   const page = await open('<!doctype html>', await exported());
-  await page.route('**/drawing-token', (route) => route.fulfill({ body: 'any' })); // these nodes want no token
+  await page.route('**/drawing-token*', (route) => route.fulfill({ body: 'any' })); // these nodes want no token
   const pieces = (await blocks(`${docs}/reference/javascript.md`, 'js')).filter((code) => !code.includes("'ws'"));
   assert.ok(pieces.length > 8);
   for (const [i, code] of pieces.entries()) {
