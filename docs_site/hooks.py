@@ -44,7 +44,7 @@ def on_files(files: Files, config: Any) -> None:
         files.append(file)
     # A browser would run an example, or download it. So each gets a page that shows it.
     for example in sorted(path for path in (ROOT / EXAMPLES).iterdir() if path.is_file()):
-        files.remove(files.get_file_from_path(f'examples/{example.name}'))
+        files.remove(next(file for file in files if file.src_uri == f'examples/{example.name}'))
         file = File(f'examples/{example.name}.md', str(ROOT), config['site_dir'], config['use_directory_urls'])
         file.abs_src_path = str(example)
         files.append(file)
