@@ -23,6 +23,7 @@ const DIFFERENCES = {
     'img-src': "'self' data: blob:",
     'font-src': "'self' data:",
   },
+  start: { 'font-src': "'self'" }, // PDF.js names an address for each font that it takes from the system
   mesh: { 'connect-src': 'http: https:', 'form-action': "'self'" },
 };
 
