@@ -10,8 +10,7 @@ import { build } from 'esbuild';
 import { EditorWatch } from '../packages/excalidraw/editor_watch.js';
 import { blobOf } from '../packages/excalidraw/images.js';
 import { Overdue } from '../packages/excalidraw/overdue.js';
-import { readClaims } from '../packages/client/claims.js';
-import { mayWrite } from '../packages/excalidraw/rights.js';
+import { mayWrite, readClaims } from '../packages/client/claims.js';
 
 const web = fileURLToPath(new URL('..', import.meta.url));
 

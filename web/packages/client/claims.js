@@ -28,3 +28,23 @@ export function hasRight(channels, channel, rights) {
     return matches && rights.includes(right);
   });
 }
+
+/**
+ * Whether a token allows drawing in a channel. True if it cannot be read: a node will say why.
+ *
+ * @param {{channels?: Record<string, string>}} claims Of the token.
+ * @param {string} channel
+ */
+export function mayWrite({ channels }, channel) {
+  return !channels || hasRight(channels, channel, ['write', 'admin']);
+}
+
+/**
+ * The same for removing strokes permanently.
+ *
+ * @param {{channels?: Record<string, string>}} claims
+ * @param {string} channel
+ */
+export function mayAdminister({ channels }, channel) {
+  return !channels || hasRight(channels, channel, ['admin']);
+}

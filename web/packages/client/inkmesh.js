@@ -17,6 +17,6 @@ export { openIdentity, randomClient } from './identity.js';
 export { sendLeftovers } from './closed_tabs.js';
 export { connect, open } from './open.js';
 // For inkmesh-excalidraw.
-export { hasRight as _hasRight, readClaims as _readClaims } from './claims.js';
+export { mayAdminister as _mayAdminister, mayWrite as _mayWrite, readClaims as _readClaims } from './claims.js';
 export { checkSize as _checkSize } from './errors.js';
 export { mergeFields as _mergeFields, stampsOf as _stampsOf } from './shapes.js';

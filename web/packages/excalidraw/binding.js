@@ -1,11 +1,10 @@
-import { _readClaims as readClaims } from 'inkmesh-client';
+import { _mayAdminister as mayAdminister, _readClaims as readClaims } from 'inkmesh-client';
 import { EditorWatch } from './editor_watch.js';
 import { removesOf, storedSinceGone, withoutGone } from './elements.js';
 import { Hand } from './hand.js';
 import { Images } from './images.js';
 import { Overdue } from './overdue.js';
 import { People } from './people.js';
-import { mayAdminister } from './rights.js';
 import { Scene, isBeingMade } from './scene.js';
 import { componentOf, isPartOf, keepElements } from './undo.js';
 import { Versions } from './versions.js';

@@ -1,25 +1,4 @@
 // Whether a person may draw, as far as a page can know it. Nodes decide.
-import { _hasRight as hasRight } from 'inkmesh-client';
-
-/**
- * Whether a token allows drawing in a channel. True if it cannot be read: a node will say why.
- *
- * @param {{channels?: Record<string, string>}} claims Of the token.
- * @param {string} channel
- */
-export function mayWrite({ channels }, channel) {
-  return !channels || hasRight(channels, channel, ['write', 'admin']);
-}
-
-/**
- * The same for removing strokes permanently.
- *
- * @param {{channels?: Record<string, string>}} claims
- * @param {string} channel
- */
-export function mayAdminister({ channels }, channel) {
-  return !channels || hasRight(channels, channel, ['admin']);
-}
 
 /**
  * Whether a cluster allows drawing without a token. A node checks that before it reads the stroke, and this request has none.

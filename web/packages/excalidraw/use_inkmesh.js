@@ -1,10 +1,10 @@
 'use client';
 import { useCallback, useEffect, useMemo, useReducer, useRef, useState } from 'react';
-import { _readClaims as readClaims, open, randomClient } from 'inkmesh-client';
+import { _mayWrite as mayWrite, _readClaims as readClaims, open, randomClient } from 'inkmesh-client';
 import { ExcalidrawBinding } from './binding.js';
 import { EditorSlot } from './editor_slot.js';
 import { TEXTS } from './notices.js';
-import { mayWrite, mayWriteWithoutToken } from './rights.js';
+import { mayWriteWithoutToken } from './rights.js';
 
 /**
  * All options of `open()` of inkmesh-client, and:
