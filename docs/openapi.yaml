@@ -224,6 +224,146 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /channels/{channel}/shapes:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: readShapes
+      tags: [drawings]
+      summary: Read a drawing's shapes
+      description: Needs `read`.
+      responses:
+        "200":
+          description: All shapes, in the order of their creation.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Shapes"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+    post:
+      operationId: changeShapes
+      tags: [drawings]
+      summary: Change many shapes in one step
+      description: Needs `write`. If a shape to update is missing, nothing is changed. After a 503, repeat the call at any node.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ShapeStep"}
+      responses:
+        "200":
+          description: The change is on the disks of `ack` nodes.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Saved"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /channels/{channel}/shapes/{id}:
+    parameters:
+      - {$ref: "#/components/parameters/Channel"}
+      - name: id
+        in: path
+        required: true
+        description: Percent-encoded, also its slashes.
+        schema: {$ref: "#/components/schemas/ShapeId"}
+    get:
+      operationId: readShape
+      tags: [drawings]
+      summary: Read a shape
+      description: Needs `read`.
+      responses:
+        "200":
+          description: The shape.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Shape"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+    put:
+      operationId: setShape
+      tags: [drawings]
+      summary: Create a shape, or set all its fields
+      description: Needs `write`. Only fields that differ count as changed. After a 503, repeat the call at any node.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewShape"}
+      responses:
+        "200":
+          description: The change is on the disks of `ack` nodes.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Shape"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+    patch:
+      operationId: updateShape
+      tags: [drawings]
+      summary: Change some fields of a shape
+      description: Needs `write`. After a 503, repeat the call at any node.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ShapeUpdate"}
+      responses:
+        "200":
+          description: The change is on the disks of `ack` nodes.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Shape"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+    delete:
+      operationId: deleteShape
+      tags: [drawings]
+      summary: Delete a shape
+      description: Needs `write`.
+      responses:
+        "200":
+          description: The drawing has no such shape any more, or never had it.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/DeletedShape"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /channels/{channel}/signals:
     parameters:
       - {$ref: "#/components/parameters/Channel"}
@@ -1404,7 +1544,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     NotFound:
-      description: There is no such stroke, file or node. A browser that navigates here gets a page instead.
+      description: There is no such stroke, shape, file or node. A browser that navigates here gets a page instead.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -1569,6 +1709,7 @@ components:
         limit:
           $ref: "#/components/schemas/Count"
           description: With `storage_full`, the drawing's size limit in bytes.
+        shape: {type: string, description: The id of the shape that is missing or too large.}
 
     NewStroke:
       type: object
@@ -1586,6 +1727,56 @@ components:
         replace:
           type: boolean
           description: The stroke is a version of the shape that it removes, so of concurrent replacements only the last is shown. By default true without `op`.
+    ShapeId: {type: string, minLength: 1, maxLength: 256}
+    Fields:
+      type: object
+      description: Any JSON object. Concurrent changes merge by its top-level fields, and null is a value.
+      additionalProperties: true
+    UnsetFields: {type: array, items: {type: string}, description: The names of the fields to remove.}
+    Shape:
+      type: object
+      required: [id, fields]
+      properties:
+        id: {type: string}
+        fields: {$ref: "#/components/schemas/Fields"}
+        complete: {type: boolean, description: Only when one shape is read. False if an acknowledged change may be missing.}
+    Shapes:
+      type: object
+      required: [shapes, complete]
+      properties:
+        shapes: {type: array, items: {$ref: "#/components/schemas/Shape"}}
+        complete: {type: boolean, description: False if an acknowledged change may be missing.}
+    NewShape:
+      type: object
+      required: [fields]
+      properties:
+        fields: {$ref: "#/components/schemas/Fields"}
+    ShapeUpdate:
+      type: object
+      description: Has `fields`, `unset` or both.
+      properties:
+        fields: {$ref: "#/components/schemas/Fields"}
+        unset: {$ref: "#/components/schemas/UnsetFields"}
+    ShapeStep:
+      type: object
+      required: [changes]
+      properties:
+        changes: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/ShapeChange"}}
+    ShapeChange:
+      type: object
+      description: The same as a call with this method for this shape.
+      required: [method, id]
+      properties:
+        method: {type: string, enum: [PUT, PATCH, DELETE]}
+        id: {$ref: "#/components/schemas/ShapeId"}
+        fields: {$ref: "#/components/schemas/Fields"}
+        unset: {$ref: "#/components/schemas/UnsetFields"}
+    DeletedShape:
+      type: object
+      required: [id, deleted]
+      properties:
+        id: {$ref: "#/components/schemas/ShapeId"}
+        deleted: {type: boolean, const: true}
     NewSignal:
       type: object
       required: [data]

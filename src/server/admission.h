@@ -14,7 +14,7 @@ class Connection;
 class Shard;
 
 /// The methods that the node knows, for the headers `Allow` and `Access-Control-Allow-Methods`.
-constexpr const char* kMethods = "GET, HEAD, POST, PUT, DELETE, OPTIONS";
+constexpr const char* kMethods = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
 
 /// A view of a connection and its present request, for one decision. An admitted request holds a place in the server's limits until
 /// Connection::end_request().

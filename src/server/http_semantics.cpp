@@ -18,10 +18,11 @@ bool is_get_or_head(const HttpReader::Request& request) {
   return request.get_method() == "GET" || request.get_method() == "HEAD";
 }
 
-/// Clients that cannot send PUT or PATCH send POST, and every route that stores something takes that.
+/// Clients that cannot send PUT or PATCH send POST. Where a path takes POST, that is its one way to store something. But PUT and PATCH of
+/// a shape differ.
 bool has_same_effect(std::string_view method, std::string_view other) {
   const auto both_in = [=](std::string_view group) { return has_token(group, method) && has_token(group, other); };
-  return equal_in_any_case(method, other) || both_in("POST, PUT, PATCH") || both_in("GET, HEAD");
+  return equal_in_any_case(method, other) || both_in("POST, PUT") || both_in("POST, PATCH") || both_in("GET, HEAD");
 }
 
 /// The header with a condition that could forbid this write. Null: there is none.

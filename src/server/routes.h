@@ -101,7 +101,7 @@ enum RouteFlag : unsigned {
   kNotForOtherSites = 1U << 5,  ///< no page of another origin may read the answer
   kLoadsDocument = 1U << 6,     ///< the answer may take longer, by limits.document
   kNamedByContent = 1U << 7,    ///< a write replaces nothing, so its conditions, such as If-Match, are ignored
-  kHasVersions = 1U << 8,       ///< it has an ETag that changes, so a write with any If-None-Match is refused
+  kHasVersions = 1U << 8,       ///< its content changes, so a write with any If-None-Match is refused
 };
 
 struct Route {

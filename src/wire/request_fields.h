@@ -119,6 +119,10 @@ inline constexpr RequestFields kHistory     {query, "cursor since last before pl
 inline constexpr RequestFields kEvents      {query, "cursor since last live plain once wait token lastEventId", "evs_preamble evs_buffer_size_limit"};
 inline constexpr RequestFields kStrokeBody  {json,  "client op data removes retry replace", "type channel origin first seq ts user duplicate"};
 inline constexpr RequestFields kSignalBody  {json,  "client data key to"};
+inline constexpr RequestFields kShapeBody   {json,  "fields", "id complete"};
+inline constexpr RequestFields kShapePatch  {json,  "fields unset", "id complete"};
+inline constexpr RequestFields kShapeStep   {json,  "changes"};
+inline constexpr RequestFields kShapeChange {json,  "method id fields unset"};  ///< one of those `changes`
 inline constexpr RequestFields kWelcome     {query, "client"};
 inline constexpr RequestFields kStatus      {query, "node channel"};
 inline constexpr RequestFields kGiveUp      {query, "nodes"};

@@ -10,6 +10,7 @@
 #include "services/files/file_routes.h"
 #include "services/listings/listing_routes.h"
 #include "services/rooms/room_routes.h"
+#include "services/shapes/shape_routes.h"
 #include "services/tokens/revocation_calls.h"
 #include "services/tokens/sign_in_routes.h"
 
@@ -33,6 +34,7 @@ const server::Routes& routes() {
                                     ": send it as several smaller updates, or raise the limit"};
   // The question must fit into a frame between nodes.
   constexpr BodyLimit kBackupBody{{std::size_t{2} << 20, "the limit for a request of a backup"}};
+  constexpr BodyLimit kStepBody{{kShapeChangesBytesMax, "the limit for a step"}, ": send the changes as several steps"};
   constexpr unsigned kMonitoring = kAtAdminAddress | kProbe;
 
   // clang-format off
@@ -65,6 +67,14 @@ const server::Routes& routes() {
       {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, kNothing, read_load_file,   kNamedByContent},
       {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
       {"DELETE", "/channels/{channel}/files/{name}", on_channel(admin, kRemovePermanently), header, kFileBody, kNothing, read_remove_file},
+
+      // services/shapes
+      {"GET",    "/channels/{channel}/shapes",      on_channel(read),  header, kRequestBody, kNothing,    read_shapes},
+      {"POST",   "/channels/{channel}/shapes",      on_channel(write), header, kStepBody,    kShapeStep,  read_shape_changes, kHasVersions},
+      {"GET",    "/channels/{channel}/shapes/{id}", on_channel(read),  header, kRequestBody, kNothing,    read_shapes},
+      {"PUT",    "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kShapeBody,  read_shape_change,  kHasVersions},
+      {"PATCH",  "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kShapePatch, read_shape_change,  kHasVersions},
+      {"DELETE", "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kNothing,    read_shape_change,  kHasVersions},
 
       // services/rooms
       {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, kNothing,  read_load_document,  kHasVersions | kLoadsDocument},

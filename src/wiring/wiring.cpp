@@ -10,6 +10,7 @@
 #include "services/pages/embedded_files.h"
 #include "services/public_address/public_address_service.h"
 #include "services/rooms/room_service.h"
+#include "services/shapes/shape_service.h"
 #include "services/tokens/code_service.h"
 #include "services/tokens/list_service.h"
 #include "services/tokens/revocation_service.h"
@@ -31,6 +32,7 @@ node::Services all_services(node::Host& host) {
   add<node::ListService>(services, host);
   // Before the rooms, which take the effects for all other connections of the node itself.
   add<node::CodeService>(services, host);
+  add<node::ShapeService>(services, host);
   const auto& rooms = add<node::RoomService>(services, host);  // early, because it takes the most
   add<node::FileService>(services, host);
   add<node::RevocationService>(services, host);

@@ -18,6 +18,7 @@ const HASH = 'a'.repeat(64);
 const PATHS = [
   '/channels/NAME', '/channels/NAME/strokes', '/channels/NAME/strokes/ann/1', '/channels/NAME/strokes/ann/x', '/channels/NAME/events',
   '/channels/NAME/signals', '/channels/NAME/freeze', '/channels/NAME/unfreeze', '/channels/NAME/files', '/channels/NAME/files/HASH', '/channels/NAME/files/x', '/channels/NAME/other', '/channels/NAME/',
+  '/channels/NAME/shapes', '/channels/NAME/shapes/card', '/channels/NAME/shapes/',
   '/channels/NAME/%73trokes', '/channels/', '/channels/a%20b/strokes', '/channels/%zz/strokes', '/channels/NAME/strokes?x_limit',
   '/documents/NAME', '/documents/NAME/strokes/ann/1', '/documents/NAME#b', '/documents/%zz', '/documents/',
   '/changes', '/channels', '/documents', '/connections', '/backup', '/revocations', '/links', '/sign-in', '/sign-in?a', '/sign-in/renew',

@@ -399,7 +399,7 @@ TEST_F(Http, UnknownMethodsAre501AndOptionsNamesTheKnownOnes) {
   start();
   EXPECT_EQ(answer_to(get("/healthz", "", "BREW")).rfind("HTTP/1.1 501 ", 0), 0U);
   EXPECT_EQ(answer_to(get("/healthz", "", "PATCH")).rfind("HTTP/1.1 405 ", 0), 0U);
-  EXPECT_TRUE(has(answer_to(get("*", "", "OPTIONS")), "Allow: GET, HEAD, POST, PUT, DELETE, OPTIONS\r\n"));
+  EXPECT_TRUE(has(answer_to(get("*", "", "OPTIONS")), "Allow: GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS\r\n"));
 }
 
 TEST_F(Http, OnlyAClientThatWaitsGets100Continue) {

@@ -26,7 +26,7 @@ const yDocument = new Y.Doc();
 yDocument.getText().insert(0, 'text');
 const UPDATE = Buffer.from(Y.encodeStateAsUpdate(yDocument));
 /** A value for each parameter of a path, and for each required one. */
-const SAMPLES = { channel: 'sample', client: 'ann', op: 1, name: FILE_NAME, room: 'sample', file: 'pad', nodes: ['ws9'] };
+const SAMPLES = { channel: 'sample', client: 'ann', op: 1, id: 'card', name: FILE_NAME, room: 'sample', file: 'pad', nodes: ['ws9'] };
 
 /** @param {number} seconds From now. */
 const timeIn = (seconds) => new Date(Date.now() + seconds * 1000).toISOString().replace(/\.\d+/, '');
@@ -39,6 +39,7 @@ function sampleOf({ operationId, parameters }) {
     publishStroke: stroke(1), storeFile: FILE, storeNamedFile: FILE, updateDocument: UPDATE, revokeTokens: { jti: 'a', until: timeIn(60) },
     readForBackup: FILE, makeLink: { channel: 'sample', right: 'read' }, sendSignal: { data: 1 },
     showCode: { channel: 'sample', code: 'SAMPLE-1', link: '/' }, openCode: { code: 'SAMPLE-2' },
+    setShape: { fields: {} }, updateShape: { fields: {} }, changeShapes: { changes: [] },
   };
   return { given: Object.fromEntries(parameters.filter(({ required }) => required).map(({ name }) => [name, SAMPLES[name]])), body: bodies[operationId] };
 }
@@ -149,6 +150,22 @@ describe('without auth', () => {
     await call(url, 'sendSignal', 202, { given, body: { data: null, client: 'ann', key: 'typing', to: 'bob' } });
     await call(url, 'sendSignal', 400, { given, body: {}, isWrong: true });
     await call(url, 'sendSignal', 413, { given, body: { data: 'x'.repeat(70_000) } });
+  });
+
+  it('shapes', async () => {
+    const channel = 'cards';
+    const given = { channel, id: 'a/b' };
+    await call(url, 'readShape', 404, { given });
+    await call(url, 'updateShape', 404, { given, body: { fields: { x: 1 } } });
+    await call(url, 'setShape', 200, { given, body: { fields: { x: 1, y: [null] } } });
+    await call(url, 'setShape', 400, { given, body: { x: 1 }, isWrong: true });
+    await call(url, 'setShape', 413, { given, body: { fields: { x: 'x'.repeat(70_000) } } });
+    await call(url, 'updateShape', 200, { given, body: { fields: { x: 2 }, unset: ['y'] } });
+    await call(url, 'readShape', 200, { given });
+    await call(url, 'changeShapes', 200, { given: { channel }, body: { changes: [{ method: 'PUT', id: 'c', fields: {} }] } });
+    await call(url, 'changeShapes', 404, { given: { channel }, body: { changes: [{ method: 'PATCH', id: 'd', unset: ['x'] }] } });
+    assert.equal((await call(url, 'readShapes', 200, { given: { channel } })).json.shapes.length, 2);
+    await call(url, 'deleteShape', 200, { given });
   });
 
   it('files', async () => {
@@ -295,8 +312,8 @@ describe('without auth', () => {
   it('each path takes exactly the described methods', async () => {
     // Handshakes get 426 for any method, and no asset has the sample's name.
     for (const operation of operations.filter(({ responses, operationId }) => !responses[101] && operationId !== 'readAsset')) {
-      const { headers } = await call(url, operation.operationId, 405, { ...sampleOf(operation), method: 'PATCH' });
       const methods = operations.filter(({ route }) => route === operation.route).map(({ method }) => method);
+      const { headers } = await call(url, operation.operationId, 405, { ...sampleOf(operation), method: methods.includes('PATCH') ? 'POST' : 'PATCH' });
       assert.deepEqual(headers.allow.split(', ').sort(), [...methods, ...(methods.includes('GET') ? ['HEAD'] : [])].sort(), operation.route);
     }
   });
