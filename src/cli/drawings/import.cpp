@@ -43,7 +43,7 @@ int import_strokes(const DrawArguments& arguments, const std::string& text, cons
   std::string done_and_next = " are acknowledged. The same command continues, and adds no stroke twice";
   if (arguments.file == "-") done_and_next += ", unless its input is a new export from a running cluster";
   publish_all(console, strokes.size(), "stroke", done_and_next, [&](std::size_t index) {
-    const auto result = publisher.publish(index + 1, strokes[index]);
+    const auto result = publisher.publish(index + 1, without_step(strokes[index]));
     if (result == OrderedPublisher::Result::known) ++known;
     return result;
   });

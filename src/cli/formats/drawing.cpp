@@ -22,6 +22,7 @@
 #include "cli/formats/scene.h"
 #include "config/config_values.h"
 #include "model/removal_marks.h"
+#include "services/shapes/shape_format.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -117,6 +118,7 @@ void Drawing::take(const JsonObject& entry) {
     if (name != "type" && name != "channel") json.key(name).raw(raw);
   }
   stroke.shape = shape.empty() ? core::implicit_shape(stroke.client, stroke.op) : std::move(shape);
+  stroke.has_fields = shapes::parse_version(entry.raw("data")).has_value();
   stroke.json = on_one_line(json.end_object().take());
   strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }
@@ -144,7 +146,9 @@ std::vector<DrawnStroke> Drawing::take_painted(Cursor* last_left) {
   };
   strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_duplicate), strokes.end());
   std::set<std::string> shapes;
-  const auto is_replaced = [&shapes](const DrawnStroke& stroke) { return !shapes.insert(stroke.shape).second; };
+  const auto is_replaced = [&shapes](const DrawnStroke& stroke) {
+    return !shapes.insert(stroke.shape).second && !stroke.has_fields;
+  };
   strokes.erase(strokes.begin(), std::remove_if(strokes.rbegin(), strokes.rend(), is_replaced).base());
   return strokes;
 }
@@ -163,6 +167,18 @@ std::vector<std::string> removals_up_to(const Cursor& cursor) {
   for (std::string& removal : removals)
     removal += '}';
   return removals;
+}
+
+std::string without_step(std::string_view data) {
+  if (!shapes::parse_version(data)) return std::string(data);
+  const JsonObject version = slice_object(data).value();
+  if (version.raw("step").empty()) return std::string(data);
+  JsonWriter json;
+  json.begin_object();
+  for (const auto& [name, raw] : version.members()) {
+    if (name != "step") json.key(name).raw(raw);
+  }
+  return json.end_object().take();
 }
 
 std::string content_of(const WholeDrawing& drawing) {

@@ -27,8 +27,9 @@ struct DrawnStroke {
   TimeUs ts = 0;
   ClientName client;
   Op op = 0;
-  std::string json;        ///< the stroke on one line, as a page of the history has it
-  std::string shape = {};  ///< the name `NAME~replaced` that the versions of its shape share
+  std::string json;         ///< the stroke on one line, as a page of the history has it
+  std::string shape = {};   ///< the name `NAME~replaced` that the versions of its shape share
+  bool has_fields = false;  ///< it is a version of a shape with fields, which counts also while it is hidden
 };
 
 /// Collects the entries of a history, in any order.
@@ -43,7 +44,8 @@ class Drawing {
   }
 
   /// The strokes that no removal names, in the order in which they are painted. Of duplicates there is only the first,
-  /// or none if one of them is removed, and of the versions of a shape only the last. The drawing is empty after this.
+  /// or none if one of them is removed, and of the versions of a shape only the last, unless they have fields. The drawing
+  /// is empty after this.
   /// `last_left`: gets the last stroke of each origin that no removal names, which may be a hidden one.
   std::vector<DrawnStroke> take_painted(Cursor* last_left = nullptr);
 
@@ -76,6 +78,9 @@ struct WholeDrawing {
 
 /// Why nodes would refuse a JSON value as a stroke's data; empty if they take it.
 std::string data_mistake(std::string_view data);
+
+/// The data for a copy of a stroke. The `step` of a shape's version names ops of its author, for which editors would wait in vain.
+std::string without_step(std::string_view data);
 
 /// Such as "12 strokes" or "12 strokes and 2 files".
 std::string content_of(const WholeDrawing& drawing);
