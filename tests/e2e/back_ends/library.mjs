@@ -8,6 +8,8 @@ function plain(value) {
   return value?.update ? { ...value, update: Buffer.from(value.update).toString('base64') } : value;
 }
 
+const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+
 async function all(entries) {
   const list = [];
   for await (const entry of entries) list.push(entry);
@@ -29,6 +31,16 @@ const OWN = {
   add_changes: (changes) => addChanges(store, changes),
   channels: (prefix) => all(client.channels(prefix)),
   documents: (prefix) => all(client.documents(prefix)),
+  pages: (channel, options) => all(client.history(channel, options)),
+  shapes: async (channel, options) => [...(await client.shapes(channel, options))],
+  batch: (channel, changes) => client.batch(channel, (step) => {
+    for (const [name, id, value] of changes) {
+      if (name === 'unset') step.updateShape(id, { [value]: undefined });
+      else step[camelCase(name)](id, value);
+    }
+  }),
+  upload: (channel, hex, type) => client.upload(channel, new Blob([Buffer.from(hex, 'hex')], { type })),
+  download: (channel, hash) => client.download(channel, hash).then(async (blob) => [Buffer.from(await blob.arrayBuffer()).toString('hex'), blob.type]),
   token: (sub, claims) => client.token({ sub, ...claims }),
   revoke: ({ until, ...tokens }) => client.revoke({ ...tokens, until: 1000 * until }),
   follow: ({ rooms = [], until_idle: untilIdle, from_now: fromNow, ...options }) => client.follow(store, {
@@ -43,7 +55,7 @@ const OWN = {
 
 async function answer([number, name, args, options]) {
   try {
-    const value = await (OWN[name] ?? client[name].bind(client))(...args, options);
+    const value = await (OWN[name] ?? client[camelCase(name)].bind(client))(...args, options);
     console.log(JSON.stringify({ number, value: plain(value) }));
   } catch (error) {
     console.log(JSON.stringify({ number, error: { ...error, message: error.message } }));

@@ -79,9 +79,26 @@ def take(name: str, strokes: int = 0) -> list[dict[str, Any]]:
     return taken
 
 
+def batch(channel: str, changes: list[list[Any]]) -> None:
+    with client.batch(channel) as step:
+        for name, shape, *values in changes:
+            if name == 'unset':
+                step.update_shape(shape, {}, unset=values)
+            else:
+                getattr(step, name)(shape, *values)
+
+
+def download(channel: str, name: str) -> list[str]:
+    blob = client.download(channel, name)
+    return [blob.hex(), blob.type]
+
+
 OWN: dict[str, Any] = {'copies': copies, 'follow': follow, 'errors': lambda: errors, 'events': events, 'take': take,
                        'close_events': lambda name: streams[name][0].close(), 'stop_events': lambda name: streams[name][1].set(),
-                       'add_changes': lambda changes: inkmesh.add_changes(store, changes)}
+                       'add_changes': lambda changes: inkmesh.add_changes(store, changes), 'batch': batch, 'download': download,
+                       'upload': lambda channel, digits, kind: client.upload(channel, bytes.fromhex(digits), kind),
+                       'pages': lambda channel, **options: list(client.history(channel, **options)),
+                       'shapes': lambda channel, **options: list(client.shapes(channel, **options).items())}
 
 
 def answer(number: int, name: str, arguments: list[Any], options: dict[str, Any]) -> None:

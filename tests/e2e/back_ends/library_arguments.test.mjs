@@ -39,7 +39,7 @@ const REFUSED = [
   ...["url + ',' + url", "url + '/, ' + url", "url + '?token=' + secret", "url.replace('//', '//:' + secret + '@')", 'url + secret', 'secret']
     .map((nodes) => [/^nodes must/, `Client(${nodes})`, `new Client(${nodes})`]),
   [/^secret must/, 'Client(url, secret=[secret])', 'new Client(url, { secret: Promise.resolve(secret) })'],
-  [/^token must|Invalid character/, "Client(url, token=lambda: secret + '\\n' + secret).delete('a')", "new Client(url, { token: () => secret + '\\n' + secret }).delete('a')"],
+  [/^token must|Invalid character/, "Client(url, token=lambda: secret + '\\n' + secret).delete_channel('a')", "new Client(url, { token: () => secret + '\\n' + secret }).deleteChannel('a')"],
 
   ...[
     [/claim expires\w+: use ttl/, 'expires_in=60', 'expiresIn: 60'],
@@ -102,15 +102,15 @@ const REFUSED = [
   [/limit, known: .*user/, 'mesh.connections(limit=1)', 'mesh.connections({ limit: 1 })'],
   [/usr, nearest: user/, "mesh.connections(usr='u')", "mesh.connections({ usr: 'u' })"],
   ...["{ client: 'c', op: 1, reason: 'r' }", "{ channel: 'a', origin: 'ws1~a', seq: 1 }", "{ 'ws1~a': [[1, 1]] }", '[1]']
-    .map((strokes) => [/positional|only one argument/, "mesh.delete('a', [1])", `mesh.delete('a', ${strokes})`]),
+    .map((strokes) => [/positional|only one argument/, "mesh.delete_channel('a', [1])", `mesh.deleteChannel('a', ${strokes})`]),
   [/positional|^options must/, "mesh.connections('u')", "mesh.connections('u')"],
-  [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
-  [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1', force: true })"],
-  [/user/, "mesh.delete('a', user='u')", "mesh.delete('a', { user: 'u' })"],
-  [/before/, "mesh.delete('a', before=0)", "mesh.delete('a', { before: 0 })"],
-  [/permanent/, "mesh.delete('a', permanent='false')", "mesh.delete('a', { permanent: 'false' })"],
+  [/version/, "mesh.delete_channel(room='a', version='1')", "mesh.deleteChannel({ room: 'a', version: '1' })"],
+  [/version/, "mesh.delete_channel('a', version='1')", "mesh.deleteChannel('a', { version: '1', force: true })"],
+  [/user/, "mesh.delete_channel('a', user='u')", "mesh.deleteChannel('a', { user: 'u' })"],
+  [/before/, "mesh.delete_channel('a', before=0)", "mesh.deleteChannel('a', { before: 0 })"],
+  [/permanent/, "mesh.delete_channel('a', permanent='false')", "mesh.deleteChannel('a', { permanent: 'false' })"],
   ...['olderThan', 'before', 'ifEmpty', 'dry_run', 'soft', 'expectedVersion']
-    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', ${name}: '1' })`]),
+    .map((name) => [new RegExp(name), `mesh.delete_channel(room='a', ${name}=1)`, `mesh.deleteChannel({ room: 'a', ${name}: '1' })`]),
 
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
   [/^store/, 'mesh.follow(store(later))', 'mesh.follow({ transaction: true })'],
@@ -134,18 +134,18 @@ const REFUSED = [
 
 /** What the request contains, the call in Python, and the call in JavaScript. */
 const HONOURED = [
-  [/^\/documents\/b /, "Client(url, token=mesh.token('', channels=rights, room='b', exp=2e9, expires_at='May')).delete(room='b')",
-    "new Client(url, { token: mesh.token({ sub: '', channels: rights, room: 'b', exp: 2e9, expiresAt: 'May' }) }).delete({ room: 'b' })"],
+  [/^\/documents\/b /, "Client(url, token=mesh.token('', channels=rights, room='b', exp=2e9, expires_at='May')).delete_channel(room='b')",
+    "new Client(url, { token: mesh.token({ sub: '', channels: rights, room: 'b', exp: 2e9, expiresAt: 'May' }) }).deleteChannel({ room: 'b' })"],
   [/"before":"2026-12-01T08:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
     "mesh.revoke(sub='u', jti=None, until=2e9, before=datetime.fromisoformat('2026-12-01T10:00+02:00'))",
     "mesh.revoke({ sub: 'u', jti: null, until: new Date(2e12), before: '2026-12-01T10:00+02:00' })"],
   [/"until":"9999-12-31T23:59:59/, "mesh.revoke(jti='j', until=253402300799, before=1e9)", "mesh.revoke({ jti: 'j', until: 253402300799e3, before: 1e12 })"],
-  [/ Bearer abc $/, "Client(url.upper(), token=lambda: b'abc\\n').delete('a')", "new Client(new URL(url), { timeoutMs: '60000', token: async () => 'abc\\n' }).delete('a')"],
+  [/ Bearer abc $/, "Client(url.upper(), token=lambda: b'abc\\n').delete_channel('a')", "new Client(new URL(url), { timeoutMs: '60000', token: async () => 'abc\\n' }).deleteChannel('a')"],
   [/^\/connections\?user=0 /, 'mesh.connections(user=0, room=None)', 'mesh.connections({ user: 0, room: null, other: undefined })'],
   [/"op":9007199254740991/, "mesh.publish('a', 1, op=2 ** 53 - 1)", "mesh.publish('a', 1, { op: 2 ** 53 - 1 })"],
   [/cursor=%7B%22o%22%3A1%7D /, `mesh.history('a', cursor='{"o":1}')`,
     "mesh.history('a', { cursor: { o: 1 }, x_own: 1 })"],
-  [/^\/documents\/a /, "mesh.delete(room=b'a')", "mesh.delete({ room: 'a' })"],
+  [/^\/documents\/a /, "mesh.delete_channel(room=b'a')", "mesh.deleteChannel({ room: 'a' })"],
   [/"before":"2026-12-01T09:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
     "mesh.revoke(sub='u', until='2000000000', before=datetime(2026, 12, 1, 10))", "mesh.revoke({ sub: 'u', until: '2000000000000', before: '2026-12-01T10:00' })"],
 ];

@@ -90,6 +90,49 @@ for (const language of LANGUAGES) {
       assert.deepEqual(visible.map(({ data }) => data), [{ text: '墨 \ufffd' }]);
     });
 
+    it('sets, changes and deletes shapes', async () => {
+      const call = (name, ...args) => library.call(name, [`${language}_cards`, ...args]);
+      const id = 'a/b?墨';
+      assert.deepEqual([(await call('shape', id)) ?? null, await call('update_shape', id, { x: 1 })], [null, false]);
+      await call('set_shape', id, { x: 1, y: 2, z: 3 });
+      assert.equal(await call('update_shape', id, { x: null }), true);
+      await call('batch', [['set_shape', '2', {}], ['set_shape', '1', {}], ['set_shape', '0', {}], ['unset', id, 'y'], ['delete_shape', '0']]);
+      await assert.rejects(call('batch', [['delete_shape', '1'], ['update_shape', '0', {}]]), { code: 'not_found', shape: '0' });
+      assert.deepEqual(await call('shapes'), [[id, { x: null, z: 3 }], ['2', {}], ['1', {}]]);
+      assert.deepEqual(await call('shape', id), { x: null, z: 3 });
+      await call('delete_shape', id);
+      assert.equal((await call('shapes')).length, 2);
+    });
+
+    it('takes neither a node without the routes nor an incomplete one for a missing shape', async (test) => {
+      const old = await mockServer(test, () => [404, { type: 'error', code: 'not_found', message: 'there is nothing at this address' }]);
+      const cutOff = await mockServer(test, () => [200, { shapes: [], complete: false }]);
+      const [onlyOld, onlyCutOff, mixed] = [[old.url], [cutOff.url], [old.url, nodes[0]]].map((urls) => {
+        const caller = new Library(language, { nodes: urls, secret: issuer.secret, retry_s: 0, store: ':memory:' });
+        test.after(() => caller.kill());
+        return caller;
+      });
+      await assert.rejects(onlyOld.call('shape', ['a', 'b']), { code: 'bad_answer' });
+      await assert.rejects(onlyOld.call('update_shape', ['a', 'b', {}]), { code: 'bad_answer' });
+      await assert.rejects(onlyOld.call('delete_shape', ['a', 'b']), { code: 'bad_answer' });
+      await assert.rejects(onlyCutOff.call('shapes', ['a']), { code: 'incomplete' });
+      assert.deepEqual(await onlyCutOff.call('shapes', ['a'], { partial: true }), []);
+      assert.equal(await mixed.call('update_shape', ['a', 'b', {}]), false);
+    });
+
+    it('signals, uploads and downloads', async () => {
+      const channel = `${language}_signals`;
+      const wire = await connect(admin);
+      await wire.ask({ type: 'subscribe', id: 1, channel });
+      await library.call('signal', [channel, { typing: true }, 'state']);
+      const { data, key } = await wire.next('signal');
+      assert.deepEqual([data, key], [{ typing: true }, 'state']);
+      wire.socket.close();
+      const hash = await library.call('upload', [channel, 'ff00e9', 'image/png']);
+      assert.deepEqual(await library.call('download', [channel, hash]), ['ff00e9', 'image/png']);
+      await assert.rejects(library.call('download', [channel, '0'.repeat(63) + '1']), { code: 'not_found' });
+    });
+
     it('refuses the op of a compacted stroke, but not a late version of its shape', async (test) => {
       const single = await Cluster.start({ nodes: 1, timerScale: 10, settings: { storage: { compact_after_minutes: 0 } } });
       const script = new Library(language, { nodes: [single.nodes[0].http], store: path.join(single.folder, 'store') });
@@ -101,7 +144,7 @@ for (const language of LANGUAGES) {
       assert.equal((await fetch(`${single.nodes[0].http}/channels/a/strokes`, { method: 'POST', body })).status, 201);
       await until('it is compacted', async () => (await publish(1, { op: 1, retry: true })).removed);
       for (const options of [{}, { removes }]) await assert.rejects(publish(2, { op: 1, ...options }), { code: 'op_reused', message: /was removed.*retry/ });
-      assert.deepEqual(await publish(2, { op: 2, removes }), { channel: 'a', removed: true });
+      assert.deepEqual(await publish(2, { op: 2, removes }), { channel: 'a', removed: true, op: 2 });
     });
 
     it('reads a history of several pages, and knows which strokes are visible', async () => {
@@ -116,6 +159,7 @@ for (const language of LANGUAGES) {
       await library.call('publish', [channel, { n: 12 }], { removes: { [shapeOf(first)]: [[1, 1]] } });
       assert.deepEqual((await library.call('history', [channel])).visible.map(({ data }) => data.n).sort((a, b) => a - b), [0, 10, 11, 12]);
       assert.equal((await library.call('history', [channel], { cursor })).strokes.length, 2);
+      assert.deepEqual((await library.call('pages', [channel], { removed: true })).flat(), (await library.call('history', [channel])).strokes);
       assert.deepEqual((await library.call('history', [channel], { last: 4 })).strokes, (await library.call('history', [channel])).visible);
     });
 
@@ -146,9 +190,9 @@ for (const language of LANGUAGES) {
       const other = open([nodes[2]]);
       test.after(() => other.kill());
 
-      const newest = await library.call('history', [channel], { last: 11, before: null });
+      const newest = await library.call('page', [channel], { last: 11, before: null });
       await library.call('publish', [channel, { n: 25 }]);
-      const middle = await other.call('history', [channel], { last: 11, before: newest.before });
+      const middle = await other.call('page', [channel], { last: 11, before: newest.before });
       const oldest = await library.call('history', [channel], { last: 11, before: middle.before });
       const numbers = (strokes) => strokes.map(({ data }) => data.n);
       assert.deepEqual([oldest, middle, newest].map(({ strokes }) => strokes.length), [2, 11, 11]);
@@ -186,7 +230,7 @@ for (const language of LANGUAGES) {
       const room = `${language} /strokes/?`;
       await addText(nodes[0], admin, encodeURIComponent(room), 'text');
       assert.deepEqual((await library.call('documents', [`${language} /`])).map((entry) => entry.room), [room]);
-      await library.call('delete', [], { room });
+      await library.call('delete_channel', [], { room });
       await assert.rejects(library.call('document', [room]), { status: 410 });
     });
 
@@ -203,7 +247,7 @@ for (const language of LANGUAGES) {
       for (const channel of [kept, gone]) await library.call('publish', [channel, 1], { op: 7 });
       await assert.rejects(library.call('publish', [kept, 2], { op: 7 }), { code: 'op_reused' });
       await assert.rejects(library.call('publish', ['a/b', 2]), { code: 'bad_channel' });
-      await library.call('delete', [gone]);
+      await library.call('delete_channel', [gone]);
       await assert.rejects(library.call('history', [gone]), { code: 'deleted' });
       await until('only one is listed', async () => (await library.call('channels', [`${language}:`])).map(({ channel }) => channel).join() === kept);
     });

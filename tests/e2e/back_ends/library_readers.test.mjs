@@ -84,7 +84,7 @@ async function write(room, encoded = encodeURIComponent(room), channel = channel
 }
 
 async function erase(channel) {
-  await writer.delete(channel);
+  await writer.deleteChannel(channel);
   delete expected[idOf(channel)];
   delete expected[`${idOf(channel)}-doc`];
 }

@@ -47,9 +47,10 @@ for (const language of LANGUAGES) {
       const nodes = await Promise.all(answers.map((answer) => mockServer(test, () => answer)));
       const env = { http_proxy: stranger.url, HTTP_PROXY: stranger.url, no_proxy: '', NO_PROXY: '' };
       const library = await open(test, nodes.map(({ url }) => `${url}/below/`), { token: 'secret' }, env);
-      assert.deepEqual(await library.call('publish', ['a', null]), { seq: 1 });
+      const ack = await library.call('publish', ['a', null]);
       const sent = nodes.flatMap(({ requests }) => requests);
       const { op } = JSON.parse(sent[0].body);
+      assert.deepEqual(ack, { seq: 1, op });
       assert.deepEqual(sent.map(({ target, headers, body }) => [target, headers.authorization, JSON.parse(body)]),
         [false, true, true, true].map((retry) => ['/below/channels/a/strokes', 'Bearer secret', { client: 'backend', op, data: null, retry }]));
       assert.deepEqual(stranger.requests, []);
@@ -64,7 +65,7 @@ for (const language of LANGUAGES) {
       const dead = `http://127.0.0.1:${await freePort()}`;
       const publish = async (first, options) => (await open(test, [first, node.url])).call('publish', ['a', 1], { op: 1, ...options });
       for (const first of [node.url, dead]) await assert.rejects(publish(first), { code: 'op_reused', status: 409, message: /pass retry/ });
-      assert.deepEqual([await publish(lossy.url), await publish(node.url, { retry: true })], [removed, removed]);
+      assert.deepEqual([await publish(lossy.url), await publish(node.url, { retry: true })], Array(2).fill({ ...removed, op: 1 }));
       assert.deepEqual(node.requests.map(({ body }) => JSON.parse(body).retry), [true, true, true, true]);
     });
 
@@ -78,7 +79,7 @@ for (const language of LANGUAGES) {
       }));
       const hanging = await mockServer(test, () => new Promise(() => {}));
       const library = await open(test, [hanging.url, foreign.url, trusted.url], { ca: trusted.cert, timeout_s: 0.5, retry_s: 60 });
-      assert.deepEqual(await library.call('publish', ['a', 1]), { name: 'trusted' });
+      assert.deepEqual(await library.call('publish', ['a', 1], { op: 1 }), { name: 'trusted', op: 1 });
       assert.deepEqual(foreign.requests, []);
     });
 

@@ -37,7 +37,7 @@ import time
 import urllib.parse
 from typing import Any, Callable, ContextManager, Generator, Iterable, Iterator, Protocol, TypeVar, cast
 
-__all__ = ["Client", "Document", "Error", "Event", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
+__all__ = ["Blob", "Client", "Document", "Error", "Event", "History", "Row", "SqliteStore", "Step", "Store", "add_changes", "channel_of_room"]
 
 _log = logging.getLogger("inkmesh")
 
@@ -68,11 +68,11 @@ _DOUBTFUL_CLAIMS = {"expires_at": "ttl_s", "max_age": "ttl_s", "subject": "sub",
 
 class Error(Exception):
     """A call failed. `code` is an error code of the protocol, or `unreachable`, `bad_answer`, `incomplete` or `unknown_room`.
-    `status` is that of HTTP, or 0."""
+    `status` is that of HTTP, or 0. `shape` is the id of the shape that is missing or too large."""
 
-    def __init__(self, code: str, message: str, status: int = 0) -> None:
+    def __init__(self, code: str, message: str, status: int = 0, shape: str | None = None) -> None:
         super().__init__(code, message, status)
-        self.code, self.message, self.status = code, message, status
+        self.code, self.message, self.status, self.shape = code, message, status, shape
 
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"
@@ -80,14 +80,17 @@ class Error(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class History:
-    """`strokes` is the log of a drawing, with removals and gaps. After history(last=N) it has only the newest N visible strokes,
-    and history(last=N, before=before) reads the earlier ones. `before` is None if there are none."""
+    """`strokes` is the log of a drawing, with removals and gaps. Iterating gives it in pages, as in the browser.
+    After page() it has only visible strokes, and `before` is None if there are no earlier ones."""
 
     strokes: list[dict[str, Any]]
     cursor: dict[str, int]
     version: str
     complete: bool
     before: str | None = None
+
+    def __iter__(self) -> Iterator[list[dict[str, Any]]]:
+        return (self.strokes[first:first + 1000] for first in range(0, len(self.strokes) or 1, 1000))
 
     def visible(self) -> list[dict[str, Any]]:
         """The strokes that people see, in painting order: without removed and replaced ones, and second copies.
@@ -149,6 +152,29 @@ class Event:
     complete: bool
 
 
+class Blob(bytes):
+    """A file, with its content type."""
+
+    type = "application/octet-stream"
+
+
+class Step:
+    """The changes of one batch(), with the calls of a Client but without the channel."""
+
+    def __init__(self) -> None:
+        self._changes: list[str] = []  # as JSON, because the caller may change its objects
+
+    def set_shape(self, id: str, fields: dict[str, Any]) -> None:
+        self._changes.append(_json({"method": "PUT", "id": id, "fields": fields}))
+
+    def update_shape(self, id: str, fields: dict[str, Any], *, unset: Iterable[str] = ()) -> None:
+        _check("unset", not isinstance(unset, str), "a list of names")
+        self._changes.append(_json({"method": "PATCH", "id": id, "fields": fields, "unset": list(unset)}))
+
+    def delete_shape(self, id: str) -> None:
+        self._changes.append(_json({"method": "DELETE", "id": id}))
+
+
 def channel_of_room(room: str) -> str:
     """The `channel` that lists and the feed give a document. For a long name it is all that they have."""
     name = room.encode()
@@ -160,8 +186,8 @@ def _json(value: Any) -> str:
     return json.dumps(value, separators=(",", ":"), allow_nan=False, ensure_ascii=False)
 
 
-def _part(name: str | bytes) -> str:
-    _check("a channel or room", isinstance(name, (str, bytes, bytearray)) and name, "a string that is not empty")
+def _part(name: str | bytes, kind: str = "a channel or room") -> str:
+    _check(kind, isinstance(name, (str, bytes, bytearray)) and name, "a string that is not empty")
     return urllib.parse.quote(name, safe="")
 
 
@@ -292,22 +318,33 @@ def _object_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any
     if isinstance(value, dict) and 200 <= response.status < 300:
         return value
     if isinstance(value, dict) and "code" in value:
-        raise Error(value["code"], value.get("message", ""), response.status)
+        raise Error(value["code"], value.get("message", ""), response.status, value.get("shape"))
     raise Error("bad_answer", f"the answer with status {response.status} is not from an inkmesh node", response.status)
 
 
-def _document_of(response: http.client.HTTPResponse, body: bytes) -> Document:
-    if response.status not in (200, 304):
-        _object_of(response, body)
-    tag = re.fullmatch(r'(?:W/)?"(\w+)"', response.getheader("ETag", ""))
-    complete = response.getheader("Inkmesh-Complete")
-    if not tag or not complete:
-        raise Error("bad_answer", "the document has no ETag or Inkmesh-Complete", response.status)
-    return Document(body if response.status == 200 else None, tag[1], complete == "true")
+def _shapes_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+    """As _object_of(), but a node of a release without shapes counts as failed."""
+    try:
+        return _object_of(response, body)
+    except Error as error:
+        if error.status not in (404, 405) or error.shape:
+            raise
+    raise Error("bad_answer", "the node has no route for shapes: upgrade it", response.status)
 
 
-def _incomplete() -> Error:
-    return Error("incomplete", "nodes that may have more do not answer")
+@contextlib.contextmanager
+def _ignoring_missing() -> Iterator[None]:
+    try:
+        yield
+    except Error as error:
+        if error.code != "not_found":
+            raise
+
+
+def _complete(page: dict[str, Any], may_lack: object = False) -> dict[str, Any]:
+    if not (page.get("complete") or may_lack):
+        raise Error("incomplete", "nodes that may have more do not answer")
+    return page
 
 
 def _is_final(error: Error) -> bool:
@@ -385,11 +422,11 @@ class _Nodes:
         if not was_open:
             self.close()
             self._kept.connection = self.connect(url, self.timeout_s)
-        sent = {**headers, **self.authorization()}
-        # Half of a surrogate pair has no UTF-8, so it becomes an escape of JSON.
-        content = _json(body(bool(reached))).encode(errors="backslashreplace") if body else None
-        if content:
-            sent["Content-Type"] = "application/json"
+        content = body(bool(reached)) if body else None
+        sent = {**({"Content-Type": "application/json"} if body else {}), **headers, **self.authorization()}
+        if body and not isinstance(content, bytes):
+            # Half of a surrogate pair has no UTF-8, so it becomes an escape of JSON.
+            content = (content if isinstance(content, str) else _json(content)).encode(errors="backslashreplace")
         self._kept.owner = None
         try:
             self._kept.connection.request(method, url.path.rstrip("/") + target, content, sent)
@@ -475,6 +512,75 @@ class Client:
         return token
 
     @_names_nearest_option
+    def shapes(self, channel: str, *, partial: bool = False) -> dict[str, dict[str, Any]]:
+        """The fields of a drawing's shapes by id, in the order of their creation. With `partial`, an incomplete read is no Error."""
+        return {shape["id"]: shape["fields"] for shape in self._read_shapes(channel, "", _flag("partial", partial))["shapes"]}
+
+    @_names_nearest_option
+    def shape(self, channel: str, id: str, *, partial: bool = False) -> dict[str, Any] | None:
+        """The fields of one shape, or None."""
+        with _ignoring_missing():
+            return self._read_shapes(channel, f"/{_part(id, 'an id')}", _flag("partial", partial))["fields"]
+        return None
+
+    def _read_shapes(self, channel: str, path: str, partial: bool) -> dict[str, Any]:
+        target = f"/channels/{_part(channel)}/shapes{path}"
+        return self._nodes.call("GET", target, self._retry_s, lambda *answer: _complete(_shapes_of(*answer), partial))
+
+    def set_shape(self, channel: str, id: str, fields: dict[str, Any]) -> None:
+        """Creates a shape, or makes it have exactly these fields."""
+        with self.batch(channel) as step:
+            step.set_shape(id, fields)
+
+    @_names_nearest_option
+    def update_shape(self, channel: str, id: str, fields: dict[str, Any], *, unset: Iterable[str] = ()) -> bool:
+        """Changes some fields, and removes those in `unset`. Returns False if there is no such shape."""
+        with _ignoring_missing():
+            with self.batch(channel) as step:
+                step.update_shape(id, fields, unset=unset)
+            return True
+        return False
+
+    def delete_shape(self, channel: str, id: str) -> None:
+        """Deletes a shape, if there is one."""
+        with self.batch(channel) as step:
+            step.delete_shape(id)
+
+    @contextlib.contextmanager
+    def batch(self, channel: str) -> Iterator[Step]:
+        """`with mesh.batch(channel) as step:` makes up to 10,000 changes as one step, at the end of the block.
+        If a shape to update is missing, it changes nothing and raises the Error `not_found`."""
+        target, step = f"/channels/{_part(channel)}/shapes", Step()
+        yield step
+        self._nodes.call("POST", target, self._retry_s, _shapes_of, lambda _: f'{{"changes":[{",".join(step._changes)}]}}')
+
+    @_names_nearest_option
+    def signal(self, channel: str, data: Any, key: str | None = None) -> None:
+        """Sends a signal to the channel's subscribers. It is never stored and may be lost. A later one with its `key` may replace it."""
+        body = {"client": "backend", "data": data, "key": key}
+        self._nodes.call("POST", f"/channels/{_part(channel)}/signals", self._retry_s, body=lambda _: body)
+
+    @_names_nearest_option
+    def upload(self, channel: str, blob: bytes, type: str | None = None) -> str:
+        """Stores a file with the drawing, and returns its SHA-256 for download(). `type`: such as image/png."""
+        _check("a file", isinstance(blob, (bytes, bytearray, memoryview)), "bytes")
+        content, headers = bytes(blob), {"Content-Type": type or (blob.type if isinstance(blob, Blob) else Blob.type)}
+        return self._nodes.call("POST", f"/channels/{_part(channel)}/files", self._retry_s, body=lambda _: content, headers=headers)["file"]
+
+    def download(self, channel: str, hash: str) -> Blob:
+        """The file with this SHA-256."""
+        def read(response: http.client.HTTPResponse, body: bytes) -> Blob:
+            if response.status != 200:
+                _object_of(response, body)
+            if hashlib.sha256(body).hexdigest() != hash:
+                raise Error("bad_answer", "the bytes of the file have another hash")
+            blob = Blob(body)
+            blob.type = response.getheader("Content-Type", Blob.type)
+            return blob
+
+        return self._nodes.call("GET", f"/channels/{_part(channel)}/files/{_part(hash, 'a hash')}", self._retry_s, read)
+
+    @_names_nearest_option
     def publish(self, channel: str, data: Any = _NOTHING, *, removes: dict[str, list[list[int]]] | None = None,
                 replace: bool = True, client: str = "backend", op: int | None = None, retry: bool = False) -> dict[str, Any]:
         """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
@@ -498,62 +604,61 @@ class Client:
             return {**stroke, "retry": is_retry or op is not None}
 
         target = f"/channels/{_part(channel)}/strokes"
-        ack = self._nodes.call("POST", target, self._retry_s, body=body)
+        ack = {**self._nodes.call("POST", target, self._retry_s, body=body), "op": stroke["op"]}
         if not ack.get("removed") or is_retry or op is None:
             return ack
         # A version of a permanently removed shape is `removed` too. Without `retry`, the node tells the two apart.
         if data is not _NOTHING and removes:
-            return self._nodes.call("POST", target, self._retry_s, body=lambda _: stroke)
+            return {**self._nodes.call("POST", target, self._retry_s, body=lambda _: stroke), "op": op}
         raise Error("op_reused", f"op {op} of this client was used for a stroke that was removed. "
                                  "Use a new op or client, or pass retry=True with a repetition", 409)
 
     @_names_nearest_option
     def history(self, channel: str, *, cursor: dict[str, int] | None = None, last: int | None = None, before: str | None = None,
-                partial: bool = False) -> History:
+                removed: bool = False, partial: bool = False) -> History:
         """All strokes of a drawing, or those after a cursor.
 
-        last     only this number of the newest visible strokes, in painting order. A cursor that is not None overrides it
-        before   with `last`: scrolls back from the `before` of an earlier result. The result's `cursor` and `version` are empty
-        partial  an incomplete read is no Error"""
-        last, partial = _whole("last", last, "a number of strokes"), _flag("partial", partial)
+        last, before  as for page(). A cursor that is not None overrides `last`
+        removed       with the removed strokes that nodes still keep
+        partial       an incomplete read is no Error"""
+        last = _whole("last", last, "a number of strokes")
         _check("before", before is None or before is False or isinstance(before, str), "the `before` of an earlier result")
-        if last is None or cursor or isinstance(cursor, dict):  # the cursor of a channel that was empty is {}
-            _check("before", not before, "passed with last, and without a cursor")
-            return self._history(channel, cursor or None, partial, self._retry_s)
-        history = History([], {}, "", True, before) if before else self._history(channel, None, partial, self._retry_s, min(last, _LAST_MAX))
-        while len(history.strokes) < last and history.before:
-            history = self._with_earlier_page(channel, history, last, partial)
-        return history
+        if cursor or isinstance(cursor, dict):  # the cursor of a channel that was empty is {}
+            last = None
+        return self._history(channel, self._retry_s, cursor or None, last, before, _flag("removed", removed), _flag("partial", partial))
 
-    def _with_earlier_page(self, channel: str, later: History, last: int, partial: bool) -> History:
-        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
-            page = _object_of(response, body)
-            if not (page["complete"] or partial):
-                raise _incomplete()
-            return page
+    @_names_nearest_option
+    def page(self, channel: str, *, last: int, before: str | None = None, partial: bool = False) -> History:
+        """The newest `last` visible strokes in painting order, or those before the `before` of an earlier result.
+        Only the newest come with a `cursor` and `version`."""
+        _check("last", _whole("last", last, "a number of strokes") is not None, "a number of strokes")
+        return self.history(channel, last=last, before=before, partial=partial)
 
-        target = _target(f"/channels/{_part(channel)}/strokes", last=min(last - len(later.strokes), _LAST_MAX), before=later.before)
-        page = self._nodes.call("GET", target, self._retry_s, read)
-        return dataclasses.replace(later, strokes=page["strokes"] + later.strokes, before=page["before"],
-                                   complete=page["complete"] and later.complete)
+    def _history(self, channel: str, retry_s: float, cursor: dict[str, int] | None = None, last: int | None = None,
+                 before: str | None = None, removed: bool = False, partial: bool = False) -> History:
+        def ask(**query: Any) -> dict[str, Any]:
+            def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+                page = _object_of(response, body)
+                if "version" not in page and "before" not in query:
+                    raise Error("bad_answer", "the history has no version", response.status)
+                return _complete(page, page["more"] or partial)
 
-    def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float, last: int | None = None) -> History:
-        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
-            page = _object_of(response, body)
-            if "version" not in page:
-                raise Error("bad_answer", "the history has no version", response.status)
-            if not (page["more"] or page["complete"] or partial):
-                raise _incomplete()
-            return page
+            return self._nodes.call("GET", _target(f"/channels/{_part(channel)}/strokes", **query), retry_s, read)
 
-        strokes: list[dict[str, Any]] = []
-        while True:
-            target = _target(f"/channels/{_part(channel)}/strokes", cursor=cursor, last=last, plain=None if last is None else 1)
-            page = self._nodes.call("GET", target, retry_s, read)
+        wanted = None if removed else last  # visible strokes
+        _check("before", not before or wanted is not None, "passed with last, and without a cursor or removed")
+        mode = {"removed": 1} if removed else {} if last is None else {"plain": 1}
+        page = ({"strokes": [], "cursor": {}, "version": "", "complete": True, "before": before} if before
+                else ask(cursor=cursor, last=last and min(last, _LAST_MAX), **mode))
+        strokes = page["strokes"]
+        while wanted and len(strokes) < wanted and page.get("before"):
+            earlier = ask(last=min(wanted - len(strokes), _LAST_MAX), before=page["before"])
+            strokes[:0] = earlier["strokes"]
+            page.update(before=earlier["before"], complete=earlier["complete"] and page["complete"])
+        while page.get("more"):
+            page = ask(cursor=page["cursor"], **mode)
             strokes += page["strokes"]
-            cursor, last = page["cursor"], None
-            if not page["more"]:
-                return History(strokes, page["cursor"], page["version"], page["complete"], page.get("before"))
+        return History(strokes, page["cursor"], page["version"], page["complete"], page.get("before"))
 
     @_names_nearest_option
     def events(self, channel: str, *, cursor: dict[str, int] | None = None, since: datetime.datetime | int | None = None,
@@ -588,10 +693,14 @@ class Client:
 
     def _document(self, room: str | bytes, version: str | None, partial: bool, retry_s: float) -> Document:
         def read(response: http.client.HTTPResponse, body: bytes) -> Document:
-            document = _document_of(response, body)
-            if not (document.complete or partial):
-                raise _incomplete()
-            return document
+            if response.status not in (200, 304):
+                _object_of(response, body)
+            tag = re.fullmatch(r'(?:W/)?"(\w+)"', response.getheader("ETag", ""))
+            complete = response.getheader("Inkmesh-Complete")
+            if not tag or not complete:
+                raise Error("bad_answer", "the document has no ETag or Inkmesh-Complete", response.status)
+            update = body if response.status == 200 else None
+            return Document(**_complete({"update": update, "version": tag[1], "complete": complete == "true"}, partial))
 
         headers = {"If-None-Match": f'W/"{version}"'} if version else {}
         return self._nodes.call("GET", f"/documents/{_part(room)}", retry_s, read, headers=headers)
@@ -607,15 +716,10 @@ class Client:
         return self._list("/documents", prefix, self._retry_s)
 
     def _list(self, path: str, prefix: str, retry_s: float) -> Iterator[dict[str, Any]]:
-        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
-            page = _object_of(response, body)
-            if not page.get("complete"):
-                raise _incomplete()
-            return page
-
         page: dict[str, Any] = {"more": True, "after": None}
         while page["more"]:
-            page = self._nodes.call("GET", _target(path, prefix=_name("prefix", prefix or ""), after=page["after"]), retry_s, read)
+            target = _target(path, prefix=_name("prefix", prefix or ""), after=page["after"])
+            page = self._nodes.call("GET", target, retry_s, lambda *answer: _complete(_object_of(*answer)))
             yield from page["entries"]
 
     @_names_nearest_option
@@ -648,10 +752,10 @@ class Client:
         return answer
 
     @_names_nearest_option
-    def delete(self, channel: str | None = None, *, room: str | None = None) -> None:
+    def delete_channel(self, channel: str | None = None, *, room: str | None = None) -> None:
         """Deletes a drawing or a document permanently. Its name can never be used again."""
         if (channel is None) == (room is None):
-            raise ValueError("delete() needs either a channel or a room")
+            raise ValueError("delete_channel() needs either a channel or a room")
         target = f"/documents/{_part(room or '')}" if channel is None else f"/channels/{_part(channel)}"
         self._nodes.call("DELETE", target, self._retry_s)
 
@@ -1081,7 +1185,7 @@ class _Reader:
 
     def _read(self, row: Row) -> History | Document:
         if not row.is_document:
-            return self._client._history(row.channel, None, False, 0)
+            return self._client._history(row.channel, 0)
         room: str | bytes | None = row.room
         if room is None and not row.channel.startswith("yjs:::"):  # the name is not UTF-8
             room = urllib.parse.unquote_to_bytes(row.channel[len("yjs:"):].replace(":", "%"))

@@ -36,7 +36,9 @@ export const CLIENT = {
 export const PUBLISH = { removes: TABLE, replace: FLAG, client: ANY, op: ANY, retry: FLAG };
 /** A received stroke may be passed to publish() as its options. These fields of it have no effect. */
 export const RECEIVED = ['type', 'channel', 'origin', 'first', 'seq', 'ts', 'user', 'duplicate', 'data'];
-export const HISTORY = { cursor: TABLE, last: COUNT, before: POSITION, partial: FLAG };
+export const HISTORY = { cursor: TABLE, last: COUNT, before: POSITION, removed: FLAG, partial: FLAG };
+export const PAGE = { last: COUNT, before: POSITION, partial: FLAG };
+export const SHAPES = { partial: FLAG };
 export const DOCUMENT = { version: VERSION, partial: FLAG };
 export const CONNECTIONS = { channel: FILTER, room: FILTER, user: FILTER };
 export const REVOKE = { sub: ANY, jti: ANY, until: TIME, before: TIME };

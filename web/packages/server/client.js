@@ -1,11 +1,13 @@
-import { randomBytes } from 'node:crypto';
+import { Blob } from 'node:buffer';
+import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jsonOf, optionsOf, refuseSurplus } from './arguments.js';
+import { isBytes, jsonOf, optionsOf, refuse, refuseSurplus } from './arguments.js';
 import * as calls from './calls.js';
-import { channelOfRoom, channelPath, documentPath, withQuery } from './names.js';
-import { CallError, Nodes } from './nodes.js';
+import { channelOfRoom, channelPath, documentPath, part, withQuery } from './names.js';
+import { CallError, Nodes, objectOf } from './nodes.js';
 import { Reader } from './reader.js';
-import { readDocument, readHistory, readList } from './reads.js';
+import { checkComplete, historyOf, readDocument, readList, readPages } from './reads.js';
+import { Step, ignoreMissing, shapesOf } from './shapes.js';
 import { bearerOf, keyOfSecret, signToken } from './tokens.js';
 
 /**
@@ -22,6 +24,12 @@ import { bearerOf, keyOfSecret, signToken } from './tokens.js';
 
 /** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
 /** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
+/**
+ * @typedef {{channel: string, op: number} & ({origin: string, seq: number, ts: number, copies: number, duplicate?: true, removed?: undefined}
+ *   | {removed: true, origin?: undefined, seq?: undefined})} Ack
+ */
+/** @typedef {{removes?: Record<string, number[][]>, replace?: boolean, client?: string, op?: number, retry?: boolean}} PublishOptions */
+/** @typedef {import('./reads.js').History} History */
 
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
@@ -63,18 +71,92 @@ export class Client {
     return signToken(claims, this.#signer);
   }
 
+  /** @param {string} target @param {Omit<import('./nodes.js').Call, 'retryMs'>} [call] */
+  #call(target, call) {
+    return this.#nodes.call(target, { retryMs: this.#retryMs, ...call });
+  }
+
   /**
-   * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
+   * The shapes of a drawing by id, in the order of their creation.
+   *
+   * @template [T=any]
+   * @param {string} channel
+   * @param {{partial?: boolean}} [options] As for `history()`.
+   * @returns {Promise<Map<string, T>>}
+   */
+  async shapes(channel, options) {
+    const { shapes } = await this.#readShapes(channel, '', options);
+    return new Map(shapes.map(({ id, fields }) => [id, fields]));
+  }
+
+  /** @template [T=any] @param {string} channel @param {string} id @param {{partial?: boolean}} [options] @returns {Promise<T | undefined>} */
+  async shape(channel, id, options) {
+    return this.#readShapes(channel, `/${part(id, 'an id')}`, options).then(({ fields }) => fields, ignoreMissing);
+  }
+
+  /** @param {string} channel @param {string} path @param {object} [options] */
+  #readShapes(channel, path, options) {
+    const { partial } = optionsOf(calls.SHAPES, options);
+    return this.#call(`${channelPath(channel)}/shapes${path}`, {
+      read: (answer) => checkComplete(shapesOf(answer), partial),
+    });
+  }
+
+  /** Creates a shape, or makes it have exactly these fields. @param {string} channel @param {string} id @param {object} fields */
+  setShape(channel, id, fields) {
+    return this.batch(channel, (step) => step.setShape(id, fields));
+  }
+
+  /**
+   * Changes some fields. `undefined` removes one.
+   *
+   * @param {string} channel
+   * @param {string} id
+   * @param {object} fields
+   * @returns {Promise<boolean>} False if there is no such shape.
+   */
+  async updateShape(channel, id, fields) {
+    return (await this.batch(channel, (step) => step.updateShape(id, fields)).then(() => true, ignoreMissing)) ?? false;
+  }
+
+  /** @param {string} channel @param {string} id */
+  deleteShape(channel, id) {
+    return this.batch(channel, (step) => step.deleteShape(id));
+  }
+
+  /**
+   * Makes up to 10,000 changes as one step. If a shape to update is missing, it changes nothing and rejects with `not_found`.
+   *
+   * @template [T=any]
+   * @param {string} channel
+   * @param {(step: Step<T>) => unknown} change
+   * @returns {Promise<void>}
+   */
+  async batch(channel, change) {
+    const step = new Step();
+    await change(step);
+    const body = `{"changes":[${step._changes}]}`;
+    await this.#call(`${channelPath(channel)}/shapes`, { method: 'POST', body: () => body, read: shapesOf });
+  }
+
+  /**
+   * Adds a stroke. Await the result, or its `acked` as in the browser. All attempts have the same op, so the stroke is drawn once.
    *
    * @param {string} channel
    * @param {unknown} data Any JSON value. Undefined for a stroke that only removes others.
-   * @param {{removes?: Record<string, number[][]>, replace?: boolean, client?: string, op?: number, retry?: boolean}} [options] Without
+   * @param {PublishOptions} [options] Without
    *   `op` it is random. To repeat a publish safely after an error or a crash, pass your own, and `retry: true` with the repetition.
    *   With `data` and `removes`, the stroke is a new version of the removed shape, unless `replace` is false.
-   * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
-   *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
+   * @returns {Promise<Ack> & {op: number, acked: Promise<Ack>}}
    */
-  async publish(channel, data, options) {
+  publish(channel, data, options) {
+    const op = options?.op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
+    const acked = this.#publish(channel, data, op, options).then((ack) => ({ ...ack, op }));
+    return Object.assign(acked, { op, acked });
+  }
+
+  /** @param {string} channel @param {unknown} data @param {number} drawn The op. @param {PublishOptions} [options] */
+  async #publish(channel, data, drawn, options) {
     const {
       removes,
       replace = true,
@@ -83,14 +165,12 @@ export class Client {
       retry,
     } = optionsOf(calls.PUBLISH, options, calls.RECEIVED);
     if (retry && op === undefined) throw new TypeError('retry needs the op of the first attempt');
-    const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     const isVersion = replace && data !== undefined && removes !== undefined;
     // The caller may change `data` between two attempts.
     const members = jsonOf({ client, op: drawn, data, removes, replace: isVersion || undefined }).slice(1);
     const post = (/** @type {(isRepeat: boolean) => boolean} */ retryOf) =>
-      this.#nodes.call(`${channelPath(channel)}/strokes`, {
+      this.#call(`${channelPath(channel)}/strokes`, {
         method: 'POST',
-        retryMs: this.#retryMs,
         body: (isRepeat) => `{"retry":${retryOf(isRepeat)},${members}`,
       });
     let isRetry = retry;
@@ -104,17 +184,73 @@ export class Client {
   }
 
   /**
-   * All strokes of a drawing, or those after a cursor.
+   * Sends a signal to the channel's subscribers. Signals are never stored and may be lost.
    *
    * @param {string} channel
-   * @param {{cursor?: Record<string, number>, last?: number, before?: string | null, partial?: boolean}} [options] `last`: only this
-   *   number of the newest visible strokes, in painting order. A cursor overrides it. `before`, with `last`: scrolls back from the
-   *   `before` of an earlier result. The result's `cursor` and `version` are empty. `partial`: an incomplete read is no error.
-   * @returns {Promise<import('./reads.js').History>}
+   * @param {unknown} data
+   * @param {string} [key] While signals wait, the latest one with this key replaces the others.
    */
-  async history(channel, options) {
-    const given = optionsOf(calls.HISTORY, options);
-    return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
+  async signal(channel, data, key) {
+    const body = jsonOf({ client: 'backend', data, key });
+    await this.#call(`${channelPath(channel)}/signals`, { method: 'POST', body: () => body });
+  }
+
+  /** Stores a file with the drawing. @param {string} channel @param {Blob | Uint8Array} blob @returns {Promise<string>} Its SHA-256. */
+  async upload(channel, blob) {
+    const file = isBytes(blob) ? new Blob([blob]) : blob;
+    if (!file?.arrayBuffer) refuse('a file', 'a Blob or a Buffer');
+    const bytes = Buffer.from(await file.arrayBuffer());
+    const headers = { 'content-type': file.type || 'application/octet-stream' };
+    return (await this.#call(`${channelPath(channel)}/files`, { method: 'POST', headers, body: () => bytes })).file;
+  }
+
+  /** @param {string} channel @param {string} hash From upload(). @returns {Promise<Blob>} */
+  async download(channel, hash) {
+    return this.#call(`${channelPath(channel)}/files/${part(hash, 'a hash')}`, {
+      read(answer) {
+        if (answer.status !== 200) objectOf(answer);
+        if (createHash('sha256').update(answer.body).digest('hex') !== hash)
+          throw new CallError('bad_answer', 'the bytes of the file have another hash');
+        return new Blob([answer.body], { type: String(answer.headers['content-type']) });
+      },
+    });
+  }
+
+  /**
+   * All strokes of a drawing, or those after a cursor. `for await` reads them page by page as in the browser, and `await` reads all.
+   *
+   * @param {string} channel
+   * @param {Partial<Omit<import('./reads.js').HistoryOptions, 'retryMs'>>} [options] `last`, `before`: as for `page()`. A cursor overrides
+   *   `last`. `removed`: with the removed strokes that nodes still keep. `partial`: an incomplete read is no error.
+   * @returns {import('./reads.js').Pages & Pick<Promise<History>, 'then' | 'catch' | 'finally'>}
+   */
+  history(channel, options) {
+    const pages = this.#pages(channel, options);
+    let whole;
+    const read = () => (whole ??= historyOf(pages));
+    return Object.assign(pages, {
+      then: (resolved, rejected) => read().then(resolved, rejected),
+      catch: (rejected) => read().catch(rejected),
+      finally: (ended) => read().finally(ended),
+    });
+  }
+
+  /**
+   * The newest `last` visible strokes in painting order, or those before the `before` of an earlier result. Only the newest come with a
+   * `cursor` and `version`.
+   *
+   * @param {string} channel
+   * @param {{last: number, before?: string | null, partial?: boolean}} options
+   * @returns {Promise<History>}
+   */
+  async page(channel, options) {
+    if (optionsOf(calls.PAGE, options).last === undefined) refuse('last', 'a number of strokes');
+    return this.history(channel, options);
+  }
+
+  /** @param {string} channel @param {object} [options] @returns {import('./reads.js').Pages} */
+  async *#pages(channel, options) {
+    return yield* readPages(this.#nodes, channel, { ...optionsOf(calls.HISTORY, options), retryMs: this.#retryMs });
   }
 
   /**
@@ -159,7 +295,7 @@ export class Client {
    */
   async connections(filter) {
     const given = optionsOf(calls.CONNECTIONS, filter);
-    return this.#nodes.call(withQuery('/connections', given), { retryMs: this.#retryMs });
+    return this.#call(withQuery('/connections', given));
   }
 
   /**
@@ -179,7 +315,7 @@ export class Client {
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
     const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until });
-    const answer = await this.#nodes.call('/revocations', { method: 'POST', retryMs: this.#retryMs, body: () => body });
+    const answer = await this.#call('/revocations', { method: 'POST', body: () => body });
     while (!before && Date.now() < nextSecond) await sleep(nextSecond - Date.now());
     return answer;
   }
@@ -191,10 +327,10 @@ export class Client {
    * @param {...unknown} surplus
    * @returns {Promise<void>}
    */
-  async delete(name, ...surplus) {
-    refuseSurplus('delete()', surplus);
+  async deleteChannel(name, ...surplus) {
+    refuseSurplus('deleteChannel()', surplus);
     const path = typeof name === 'string' ? channelPath(name) : documentPath(optionsOf(calls.DELETE, name).room);
-    await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
+    await this.#call(path, { method: 'DELETE' });
   }
 
   /**
@@ -215,7 +351,7 @@ export class Client {
   /** @param {string | {room: string}} name @param {string} action */
   #post(name, action) {
     const channel = typeof name === 'string' ? name : name?.room && channelOfRoom(name.room);
-    return this.#nodes.call(`${channelPath(channel)}/${action}`, { method: 'POST', retryMs: this.#retryMs });
+    return this.#call(`${channelPath(channel)}/${action}`, { method: 'POST' });
   }
 
   /**

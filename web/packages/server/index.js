@@ -8,6 +8,7 @@ export { addChanges } from './rows.js';
 /** @typedef {import('./reads.js').Entry} Entry */
 /** @typedef {import('./reads.js').History} History */
 /** @typedef {import('./reads.js').Document} Document */
+/** @template [T=any] @typedef {import('./shapes.js').Step<T>} Step */
 /** @typedef {import('./reader.js').FollowOptions} FollowOptions */
 /** @typedef {import('./rows.js').Change} Change */
 /** @typedef {import('./rows.js').Row} Row */

@@ -18,8 +18,8 @@ export function channelOfRoom(room) {
 }
 
 /** @param {string} name */
-function part(name) {
-  if (typeof name !== 'string' || !name) throw new TypeError('a channel or room must be a string that is not empty');
+export function part(name, kind = 'a channel or room') {
+  if (typeof name !== 'string' || !name) throw new TypeError(`${kind} must be a string that is not empty`);
   return encodeURIComponent(name);
 }
 

@@ -16,12 +16,14 @@ export class CallError extends Error {
    * @param {string} code An error code of the protocol, or `unreachable`, `bad_answer`, `incomplete` or `unknown_room`.
    * @param {string} message
    * @param {number} [status] That of HTTP, or 0.
+   * @param {string} [shape] The id of the shape that is missing or too large.
    */
-  constructor(code, message, status = 0) {
+  constructor(code, message, status = 0, shape) {
     super(`${code}: ${message}`);
     this.name = 'CallError';
     this.code = code;
     this.status = status;
+    this.shape = shape;
   }
 }
 
@@ -56,7 +58,7 @@ export function objectOf({ status, body }) {
     throw foreign();
   }
   if (value && typeof value === 'object' && status >= 200 && status < 300) return value;
-  throw value?.code ? new CallError(value.code, value.message, status) : foreign();
+  throw value?.code ? new CallError(value.code, value.message, status, value.shape) : foreign();
 }
 
 /**
@@ -64,7 +66,7 @@ export function objectOf({ status, body }) {
  * @property {number} retryMs Each node is asked once. No further round begins after this time.
  * @property {string} [method]
  * @property {(answer: Answer) => any} [read] Makes the result. After a CallError the next node is asked.
- * @property {(isRepeat: boolean) => string} [body] It is told whether an earlier attempt may have arrived.
+ * @property {(isRepeat: boolean) => string | Uint8Array} [body] It is told whether an earlier attempt may have arrived.
  * @property {Record<string, string>} [headers]
  */
 
@@ -154,9 +156,9 @@ export class Nodes {
       path: node.url.pathname.replace(/\/+$/, '') + target,
       timeout: this.#timeoutMs,
       headers: {
-        ...call.headers,
         ...(token && { authorization: `Bearer ${token}` }),
         ...(body && { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
+        ...call.headers,
       },
     });
     request.on('timeout', () => {

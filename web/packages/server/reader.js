@@ -4,7 +4,7 @@ import { optionsOf, refuse } from './arguments.js';
 import { FOLLOW } from './calls.js';
 import { documentPath, documentPathOfChannel, withQuery } from './names.js';
 import { CallError, isRefusal } from './nodes.js';
-import { readDocument, readHistory, readList } from './reads.js';
+import { historyOf, readDocument, readList, readPages } from './reads.js';
 import { addPage, isDocument, keyOf, namesOf, stateOf } from './rows.js';
 
 /** @typedef {import('./rows.js').Row} Row */
@@ -196,7 +196,7 @@ export class Reader {
 
   /** @param {Row} row */
   async #read(row) {
-    if (!isDocument(row)) return readHistory(this.#nodes, row.channel, { retryMs: 0 });
+    if (!isDocument(row)) return historyOf(readPages(this.#nodes, row.channel, { retryMs: 0 }));
     let path = documentPathOfChannel(row.channel);
     if (!path) {
       const room = await this.#options.roomOf?.(row.channel);

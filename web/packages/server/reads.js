@@ -6,7 +6,8 @@ import { CallError, objectOf } from './nodes.js';
 
 /** @typedef {import('./nodes.js').Nodes} Nodes */
 /** @typedef {{origin: string, seq: number, ts: number, client: string, op: number, user?: string, data: any}} Stroke */
-/** @typedef {{cursor?: Record<string, number>, last?: number, before?: string, partial?: boolean, retryMs: number}} HistoryOptions */
+/** @typedef {{cursor?: Record<string, number>, last?: number, before?: string | null, removed?: boolean, partial?: boolean, retryMs: number}} HistoryOptions */
+/** @typedef {AsyncGenerator<Record<string, any>[], Omit<History, 'strokes' | 'visible'>>} Pages */
 
 /**
  * @typedef {object} History
@@ -37,81 +38,64 @@ import { CallError, objectOf } from './nodes.js';
 /** Nodes refuse a higher `last`. */
 const LAST_MAX = 10_000;
 
-const incomplete = () => new CallError('incomplete', 'nodes that may have more do not answer');
 const withoutVersion = () => new CallError('bad_answer', 'the answer has no version');
 
+/** @param {any} page @param {unknown} [mayLack] */
+export function checkComplete(page, mayLack) {
+  if (!(page.complete || mayLack)) throw new CallError('incomplete', 'nodes that may have more do not answer');
+  return page;
+}
+
 /**
  * @param {Nodes} nodes
  * @param {string} channel
  * @param {HistoryOptions} options
- * @returns {Promise<History>}
+ * @returns {Pages}
  */
-export async function readHistory(nodes, channel, { last, before, ...options }) {
-  if (last === undefined || options.cursor) {
-    if (before) refuse('before', 'passed with last, and without a cursor');
-    return readLog(nodes, channel, options);
-  }
-  const history = before
+export async function* readPages(nodes, channel, { cursor, last, before, removed, partial, retryMs }) {
+  if (cursor) last = undefined;
+  const isPlain = last !== undefined && !removed;
+  if (before && !isPlain) refuse('before', 'passed with last, and without a cursor or removed');
+  /** @param {Record<string, any>} query */
+  const ask = (query) =>
+    nodes.call(withQuery(`${channelPath(channel)}/strokes`, query), {
+      retryMs,
+      read(answer) {
+        const page = objectOf(answer);
+        if (!page.version && !query.before) throw withoutVersion();
+        return checkComplete(page, page.more || partial);
+      },
+    });
+  const mode = isPlain ? { plain: 1 } : removed && { removed: 1 };
+  let page = before
     ? { strokes: [], cursor: {}, version: '', complete: true, before }
-    : await readLog(nodes, channel, { ...options, last: Math.min(last, LAST_MAX) });
-  while (history.strokes.length < last && history.before) {
-    const rest = { last: Math.min(last - history.strokes.length, LAST_MAX), before: history.before };
-    const page = await readEarlierPage(nodes, channel, { ...options, ...rest });
-    history.strokes = [...page.strokes, ...history.strokes];
-    history.before = page.before;
-    history.complete &&= page.complete;
+    : await ask({ cursor, last: last && Math.min(last, LAST_MAX), ...mode });
+  while (isPlain && page.strokes.length < last && page.before) {
+    const earlier = await ask({ last: Math.min(last - page.strokes.length, LAST_MAX), before: page.before });
+    const strokes = [...earlier.strokes, ...page.strokes];
+    page = { ...page, strokes, before: earlier.before, complete: page.complete && earlier.complete };
   }
-  return { ...history, visible: () => visibleOf(history.strokes) };
-}
-
-/**
- * @param {Nodes} nodes
- * @param {string} channel
- * @param {HistoryOptions} options
- * @returns {Promise<{strokes: Stroke[], before: string | null, complete: boolean}>}
- */
-function readEarlierPage(nodes, channel, { last, before, partial, retryMs }) {
-  /** @param {import('./nodes.js').Answer} answer */
-  const read = (answer) => {
-    const page = objectOf(answer);
-    if (!(page.complete || partial)) throw incomplete();
-    return page;
+  for (; page.more; page = await ask({ cursor: page.cursor, ...mode })) yield page.strokes;
+  yield page.strokes;
+  return {
+    cursor: page.cursor,
+    version: page.version,
+    complete: page.complete,
+    ...(isPlain && { before: page.before }),
   };
-  return nodes.call(withQuery(`${channelPath(channel)}/strokes`, { last, before }), { retryMs, read });
 }
 
-/** @param {any[]} strokes @returns {Stroke[]} */
-function visibleOf(strokes) {
-  const drawing = new Drawing();
-  drawing.add(strokes);
-  return [...drawing.strokes];
-}
-
-/**
- * All pages that the nodes send.
- *
- * @param {Nodes} nodes
- * @param {string} channel
- * @param {HistoryOptions} options
- * @returns {Promise<History>}
- */
-async function readLog(nodes, channel, { cursor, last, partial, retryMs }) {
-  /** @param {import('./nodes.js').Answer} answer */
-  const read = (answer) => {
-    const page = objectOf(answer);
-    if (!page.version) throw withoutVersion();
-    if (!(page.more || page.complete || partial)) throw incomplete();
-    return page;
-  };
+/** @param {Pages} pages @returns {Promise<History>} */
+export async function historyOf(pages) {
   const strokes = [];
-  const visible = () => visibleOf(strokes);
-  for (;;) {
-    const query = last === undefined ? { cursor } : { last, plain: 1 };
-    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, query), { retryMs, read });
-    strokes.push(...page.strokes);
-    [cursor, last] = [page.cursor, undefined];
-    const { version, complete, before } = page;
-    if (!page.more) return { strokes, visible, cursor, version, complete, ...(before !== undefined && { before }) };
+  const visible = () => {
+    const drawing = new Drawing();
+    drawing.add(strokes);
+    return [...drawing.strokes];
+  };
+  for (let next = await pages.next(); ; next = await pages.next()) {
+    if (next.done === true) return { strokes, visible, ...next.value };
+    for (const stroke of next.value) strokes.push(stroke);
   }
 }
 
@@ -128,8 +112,7 @@ export function readDocument(nodes, path, { version, partial, retryMs }) {
     const tag = /^(?:W\/)?"(\w+)"$/.exec(String(answer.headers.etag));
     if (!tag || !answer.headers['inkmesh-complete']) throw withoutVersion();
     const complete = answer.headers['inkmesh-complete'] === 'true';
-    if (!(complete || partial)) throw incomplete();
-    return { update: answer.status === 200 ? answer.body : null, version: tag[1], complete };
+    return checkComplete({ update: answer.status === 200 ? answer.body : null, version: tag[1], complete }, partial);
   };
   return nodes.call(path, { retryMs, read, headers: version ? { 'if-none-match': `W/"${version}"` } : {} });
 }
@@ -143,11 +126,7 @@ export function readDocument(nodes, path, { version, partial, retryMs }) {
 export async function* readList(nodes, path, { prefix, retryMs }) {
   prefix = NAME(prefix ?? '', 'prefix');
   /** @param {import('./nodes.js').Answer} answer */
-  const read = (answer) => {
-    const page = objectOf(answer);
-    if (!page.complete) throw incomplete();
-    return page;
-  };
+  const read = (answer) => checkComplete(objectOf(answer));
   for (let page = { more: true, after: null, entries: [] }; page.more; yield* page.entries)
     page = await nodes.call(withQuery(path, { prefix, after: page.after }), { retryMs, read });
 }
