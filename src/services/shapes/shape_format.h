@@ -61,7 +61,7 @@ class Shape {
     Stamp stamp = 0;
   };
 
-  /// Null if no version has said anything about that name.
+  /// Null if no version has that name.
   Field* find(const std::string& name);
   void put(Field field);
 

@@ -59,10 +59,10 @@ void ShapeWrites::take(ConnId conn, const Effect& answer) {
   Write& write = found->second;
   const auto* const error = std::get_if<SendError>(&answer);
   const auto* const ack = std::get_if<SendAck>(&answer);
+  // Only the retry of another author's stroke can get `op_reused`, which is no refusal of this request.
   if (error != nullptr && error->code != ErrorCode::op_reused) return finish(found, response_to(*error));
-  // The next attempt reads what has happened: a permanent removal of the shape, or a clash of the stroke that was retried.
-  if (ack == nullptr || (ack->removed && !write.answer.publishes.at(ack->id).retry))
-    return finish(found, server::http_error(503, "the drawing has changed during the request: send it again"));
+  if (ack != nullptr && ack->removed && !write.answer.publishes.at(ack->id).retry)
+    return finish(found, server::http_error(503, "a shape was removed permanently during the request: send it again"));
   if (++write.acknowledged == write.answer.publishes.size()) return finish(found, std::move(write.answer.response));
   if (write.may_send()) ready_.insert(conn);
 }

@@ -14,6 +14,9 @@ const SPELLINGS = 12;
 const FILE = 'long enough to be compressed '.repeat(100);
 const BODIES = {
   publishStroke: JSON.stringify({ client: 'ann', op: 1, data: FILE }),
+  setShape: JSON.stringify({ fields: { x: 1 } }),
+  updateShape: JSON.stringify({ fields: { x: 1 } }),
+  changeShapes: JSON.stringify({ changes: [] }),
   storeFile: FILE,
   storeNamedFile: FILE,
   updateDocument: updateOf(docWith('a', 'b')),
@@ -62,6 +65,7 @@ describe('the rules of HTTP', () => {
     channel: 'plan',
     room: 'team 7/plan',
     op: 1,
+    id: 'a card',
     name: createHash('sha256').update(FILE).digest('hex'),
     file: 'boards',
   };
@@ -106,6 +110,7 @@ describe('the rules of HTTP', () => {
     await cluster.nodes[0].ready();
     invitation = (await invite(cluster, 'ann')).token;
     for (const id of ['publishStroke', 'storeFile', 'updateDocument']) assert.equal((await ask(id)).status, 201);
+    assert.equal((await ask('setShape')).status, 200);
     values.client = JSON.parse((await ask('readHistory')).body).strokes[0].client;
     asset = /assets\/([\w.-]+)/.exec((await ask('readStaticFile')).body)[1];
   });
@@ -173,13 +178,13 @@ describe('the rules of HTTP', () => {
       if (method !== 'GET') {
         const { status } = await ask(id);
         const isFile = ['storeFile', 'storeNamedFile'].includes(id);
-        const isDocument = ['updateDocument', 'deleteDocument'].includes(id);
+        const hasVersions = /(Document|Shapes?)$/.test(id);
         for (const [name, value, matters] of [
           ['If-Match', '"a"', !isFile],
           ['If-Match', '*', false],
           ['If-Match', '', method === 'DELETE'],
-          ['If-None-Match', '*', isDocument || method === 'DELETE'],
-          ['If-None-Match', '"a"', isDocument],
+          ['If-None-Match', '*', hasVersions || method === 'DELETE'],
+          ['If-None-Match', '"a"', hasVersions],
           ['If-Unmodified-Since', new Date().toUTCString(), !isFile],
         ]) {
           const changes = { headers: { [name]: value } };
