@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import WebSocket from 'ws';
+import { Editor, InkmeshClient } from '../../../web/packages/client/inkmesh.js';
 import { exits } from '../support/backups.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
@@ -50,6 +53,57 @@ it('each node continues from what another one has acknowledged', async () => {
   }
   await call(nodes[0], 'DELETE', 'cards');
   await until('the drawing is deleted', async () => (await statusOf(nodes[2], 'GET', 'cards/shapes')) === 410);
+});
+
+/** `meet()` connects it, and waits until it has saved all and has the shapes that a node answers. */
+function openEditor(test, channel) {
+  const client = new InkmeshClient({ urls: [nodes[0].ws], token: cluster.issuer.token({ '*': 'write' }), WebSocket });
+  test.after(() => client.close());
+  const editor = new Editor(client, channel);
+  const meet = () => {
+    client.connect();
+    return until('the editor agrees with a node', async () => client.state.waiting === 0 && isDeepStrictEqual([...editor.shapes], await shapesOf(nodes[2], channel)));
+  };
+  return { client, editor, meet };
+}
+
+it('a page and a back end change one card at the same time, and both changes stay', async (test) => {
+  const { client, editor, meet } = openEditor(test, 'board');
+  editor.setShape('card', { title: 'Milk', column: 'todo', note: 'soon' });
+  await meet();
+  client.close();
+  editor.updateShape('card', { title: 'Oat milk' });
+  // It writes the old title back, which is no change.
+  await call(nodes[1], 'PUT', 'board/shapes/card', { fields: { title: 'Milk', column: 'done' } });
+  await meet();
+  assert.deepEqual(editor.shape('card'), { title: 'Oat milk', column: 'done' });
+  editor.undo();
+  await meet();
+  assert.deepEqual(editor.shape('card'), { title: 'Milk', column: 'done' });
+
+  const sizes = [];
+  editor.on('shapes', (changed) => sizes.push(changed.size));
+  await call(nodes[1], 'POST', 'board/shapes', { changes: [{ method: 'DELETE', id: 'card' }, ...puts(300, { x: 1 })] });
+  await meet();
+  assert.deepEqual(sizes, [301], "the page sees the back end's step whole");
+});
+
+it('an editor and the nodes agree after each pair of concurrent changes', async (test) => {
+  const { client, editor, meet } = openEditor(test, 'pairs');
+  const ofPage = [(id) => editor.setShape(id, { x: 2, z: 2 }), (id) => editor.updateShape(id, { x: undefined, y: 2 }), (id) => editor.deleteShape(id)];
+  const ofBackEnd = [{ method: 'PUT', fields: { y: 3, z: 3 } }, { method: 'PATCH', fields: { x: 3 }, unset: ['y'] }, { method: 'DELETE' }];
+  const pairs = ofPage.flatMap((change, row) => ofBackEnd.map((other, column) => ({ id: `${row}${column}`, change, other })));
+  for (const { id } of pairs) editor.setShape(id, { x: 1, y: 1 });
+  await meet();
+  client.close();
+  for (const { id, change } of pairs) change(id);
+  await call(nodes[1], 'POST', 'pairs/shapes', { changes: pairs.map(({ id, other }) => ({ id, ...other })) });
+  await meet();
+  assert.deepEqual(editor.shapeIds, pairs.slice(0, -1).map(({ id }) => id), 'only a shape that both have deleted is gone');
+  const merged = [...editor.shapes].map(([id, fields]) => [id, { ...fields, seen: true }]);
+  await call(nodes[2], 'POST', 'pairs/shapes', { changes: editor.shapeIds.map((id) => ({ method: 'PATCH', id, fields: { seen: true } })) });
+  await meet();
+  assert.deepEqual([...editor.shapes], merged);
 });
 
 it('simultaneous changes of different fields all stay', async () => {
