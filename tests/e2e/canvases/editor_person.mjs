@@ -27,24 +27,26 @@ export class EditorPerson extends Person {
   attach(editor) {
     editor.on('changed', () => { this.hasNews = true; });
     editor.on('arrived', (strokes) => {
-      for (const { data: { id, n } } of strokes) this.#arrived.set(id, [...this.#arrived.get(id) ?? [], n]);
+      for (const { id, n } of strokes.map(this.#read)) this.#arrived.set(id, [...this.#arrived.get(id) ?? [], n]);
     });
   }
+
+  #read = ({ data }) => this.constructor.read(data);
 
   get #strokes() {
     return [...this.editor.strokes, ...this.editor.waiting];
   }
 
   #byId() {
-    return new Map(this.#strokes.map((stroke) => [stroke.data.id, stroke]));
+    return new Map(this.#strokes.map((stroke) => [this.#read(stroke).id, stroke]));
   }
 
   screen() {
-    return this.#strokes.map(({ data }) => data);
+    return this.#strokes.map(this.#read);
   }
 
   #record(id, kind, stroke, n) {
-    const seen = stroke ? [stroke.data.n, ...this.#arrived.get(id) ?? []] : [];
+    const seen = stroke ? [this.#read(stroke).n, ...this.#arrived.get(id) ?? []] : [];
     if (stroke) this.#arrived.delete(id);
     return this.record(id, kind, seen, n);
   }
@@ -74,23 +76,23 @@ export class EditorPerson extends Person {
   }
 
   undo() {
-    this.#observe(() => this.editor.undo());
+    this.observe(() => this.editor.undo(), true);
   }
 
   redo() {
-    this.#observe(() => this.editor.redo());
+    this.observe(() => this.editor.redo(), true);
   }
 
-  /** The Editor decides what an undo changes. The model takes that from the screen. */
-  #observe(action) {
+  /** The Editor decides what an undo changes. The model takes that from the screen. Returns the changes. */
+  observe(action, isUndo) {
     const before = this.#byId();
     action();
     const after = this.#byId();
-    for (const id of new Set([...before.keys(), ...after.keys()])) {
-      const n = after.get(id)?.data.n;
-      if (this.model.changes.has(n)) continue;
-      if (!this.hasChanged(id)) throw new Broken('private', `${this.user} undoes another person's change of ${id} in ${this.page.name}`);
-      this.#record(id, n ? 'version' : 'erasure', before.get(id), n);
-    }
+    return [...new Set([...before.keys(), ...after.keys()])].flatMap((id) => {
+      const n = after.has(id) ? this.#read(after.get(id)).n : undefined;
+      if (this.model.changes.has(n)) return [];
+      if (isUndo && !this.hasChanged(id)) throw new Broken('private', `${this.user} undoes another person's change of ${id} in ${this.page.name}`);
+      return [this.#record(id, n ? 'version' : 'erasure', before.get(id), n)];
+    });
   }
 }

@@ -7,6 +7,7 @@ import { EditorPerson } from './editor_person.mjs';
 import { Gateway } from './gateway.mjs';
 import { NODES } from './line.mjs';
 import { Broken, Model } from './model.mjs';
+import { ShapePerson } from './shape_person.mjs';
 
 /** Simulated times. A person waits this long for a page to load. */
 const LOAD_MS = 2_000;
@@ -36,7 +37,7 @@ export class Run {
    */
   constructor(nodes, library, steps, trace) {
     Object.assign(this, { nodes, library, steps, trace });
-    this.#Person = steps.some((step) => step.do === 'board') ? BoardPerson : EditorPerson;
+    this.#Person = steps.map((step) => ({ board: BoardPerson, shapes: ShapePerson })[step.do]).find(Boolean) ?? EditorPerson;
     this.model = new Model(this.#Person, this.clock);
   }
 
@@ -180,6 +181,7 @@ export class Run {
       const id = [...drawing.keys(), ...view.keys()].find((one) => drawing.get(one) !== view.get(one));
       if (id) throw new Broken('agreement', `${person.page.name} shows ${id} as ${view.get(id)?.n}, and the log as ${drawing.get(id)?.n}`);
     }
+    this.#Person.checkEnd?.([...this.#people], this.model);
   }
 
   async #rest() {

@@ -9,8 +9,8 @@ const GUESTS = ['dan', 'eve'];
 export const OPTIONAL = ['thenMs', 'http', 'lagMs', 'diskMs', 'named', 'asks', 'ms', 'tab', 'at', 'hand', 'frameMs', 'crash', 'silent', 'offline',
   'after', 'way'];
 
-/** One seed in 100 has hundreds of shapes, in turns on an Editor and on a board. */
-const isLarge = (seed) => seed % 200 === 10 || seed % 200 === 11;
+/** Three seeds in 200 have hundreds of shapes: as strokes, on a board, and with fields. */
+const isLarge = (seed) => [10, 11, 12].includes(seed % 200);
 
 /** @param {number} seed */
 export function stepsOf(seed) {
@@ -26,6 +26,7 @@ export function stepsOf(seed) {
   const userOf = (app) => random.pick([app, app, ...GUESTS]);
 
   if (isBoard) add({ do: 'board' });
+  else if (seed % 4 === 0) add({ do: 'shapes' });
   for (const app of apps) {
     add({
       do: 'start', app, seed: random.whole(1, 1e6), ms: random.size(2, 200), diskMs: random.size(1, 300), http: random.chance(0.2),
