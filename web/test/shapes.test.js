@@ -273,10 +273,10 @@ test('a fast drag skips whole steps only', async () => {
   const before = room.strokes.length;
   for (let x = 1; x <= 30; ++x) {
     ann.batch(() => ids.forEach((id) => ann.updateShape(id, { x })), { sameStep: x > 1 });
-    if (x % 10 === 0) await settle();
+    await room.clock.advance(16);
   }
   await agreed();
   assert.ok(screens.every((positions) => positions.length === 1 && positions[0] > 0));
   assert.deepEqual([screens.at(-1), room.strokes.length - before], [[30], 100 * screens.length]);
-  assert.ok(screens.length < 10);
+  assert.ok(screens.length > 2 && screens.length < 10, 'the other person sees the shapes move');
 });

@@ -253,6 +253,7 @@ export class Drawing {
 
   /** Puts what is new into its place, and takes out what is not shown any more. */
   #update() {
+    if (!this.#before.size) return this.#strokes.length;
     const gone = new Set();
     const fresh = [];
     for (const [shape, before] of this.#before) {

@@ -7,6 +7,8 @@ import { Shapes, hasId, nameOfId, withFields } from './shapes.js';
 import { UndoSteps } from './undo_steps.js';
 import { WholeSteps } from './whole_steps.js';
 
+// A drag sends a step at the end of each such interval, and skips the others. Each version takes room in the history.
+const dragMs = (shapes) => Math.min(Math.max(50, 2 * shapes), 500);
 const STEP_BYTES = 40; // what the field `step` adds to a version
 
 /**
@@ -24,6 +26,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  * @property {string} [name] See Drawing. Without it, the data begins a shape.
  * @property {unknown} [data] Its next version. Without it, all versions are erased.
  * @property {object} [version] An earlier version of a shape with an id, whose version key it keeps.
+ * @property {boolean} [isMoving] The shape has just been changed, and will probably be changed again.
  *
  * @typedef {{sameStep?: boolean}} StepOptions `sameStep`: undo this together with the last change, as for the moves of a drag.
  *
@@ -426,6 +429,8 @@ export class Editor extends Emitter {
         throw new InkmeshError('bad_message', 'no JSON');
     // Without a connection, the client may get another name before the stroke is sent. So the shape has a name of its own.
     const isNamed = this.client.state.node && !this.client._owner.isGuess;
+    const ms = drawn.every(({ isMoving }) => isMoving) && dragMs(drawn.length);
+    const notBefore = ms && ms * Math.ceil(this.client._clock.now() / ms);
     const old = [];
     const contents = [];
     for (const { name, data, version } of changes) {
@@ -447,7 +452,7 @@ export class Editor extends Emitter {
       let shape = name?.endsWith(VERSION) && name;
       if (version) shape = shapeOf({ client: this.client.client, ...version });
       else if (!isNamed && (!name || hasId(name))) shape = newShape();
-      contents.push({ data, removes: shape ? { ...part, [shape]: [[1, 1]] } : part, replaced });
+      contents.push({ data, removes: shape ? { ...part, [shape]: [[1, 1]] } : part, replaced, notBefore });
     }
     const removals = splitRemoves(removes).map((part) => ({ removes: part }));
     const step = [outbox.nextOp, contents.length + removals.length];

@@ -138,7 +138,7 @@ export class Outbox {
    * Adds publishes, which get consecutive ops from `nextOp` on. If one is invalid, none is added.
    *
    * @param {string} channel
-   * @param {(Pick<Entry, 'data' | 'removes' | 'replace' | 'after'> & {replaced?: number})[]} contents With `removes`, `data` may be
+   * @param {(Pick<Entry, 'data' | 'removes' | 'replace' | 'after'> & {replaced?: number, notBefore?: number})[]} contents With `removes`, `data` may be
    *     undefined. `replaced`: the op of the version that this one replaces. Nothing follows from it if that waits no longer.
    * @param {boolean} [isStep] Readers wait for all of them.
    * @returns {{op: number, acked: Promise<object>}[]}
@@ -146,22 +146,23 @@ export class Outbox {
   add(channel, contents, isStep) {
     checkChannel(channel);
     const { dataBytesMax, _owner: owner } = this.#inkmesh;
-    const copies = contents.map(({ data, removes }) => {
+    const texts = contents.map(({ data, removes }) => {
+      const text = checkSize('a publish', { data, removes }, dataBytesMax + MORE_BYTES_MAX);
+      if (text === '{}') throw new InkmeshError('bad_message', 'no JSON');
+      if (3 * text.length <= Math.min(dataBytesMax, REMOVES_BYTES_MAX)) return text;
       checkSize('data', data, dataBytesMax);
       checkSize('removes', removes, REMOVES_BYTES_MAX);
-      // A copy: nodes compare the data of repeated publishes.
-      const copy = JSON.parse(checkSize('a publish', { data, removes }, dataBytesMax + MORE_BYTES_MAX));
-      if (!('data' in copy || removes)) throw new InkmeshError('bad_message', 'no JSON');
-      return copy;
+      return text;
     });
     const { stamp } = owner;
     const step = isStep ? { size: contents.length } : undefined;
     /** The versions that are replaced, by their steps. @type {Map<object, Waiting[]>} */
     const earlier = new Map();
-    const added = contents.map(({ removes, replace, after, replaced }, i) => {
-      const entry = this.#waitingOf({ op: this.nextOp, channel, ...copies[i], replace, after, ...stamp }, 0);
+    const added = contents.map(({ replace, after, replaced, notBefore }, i) => {
+      const { data, removes } = JSON.parse(texts[i]); // a copy: nodes compare the data of repeated publishes
+      const content = { op: this.nextOp, channel, data, removes, replace, after, step, notBefore, ...stamp };
+      const entry = this.#waitingOf(content, 0, texts[i].length + channel.length);
       this.#entries.set(entry.op, entry);
-      entry.step = step;
       if (removes || replaced) entry.drops = this.#keeper.drops.begun;
       const previous = this.#entries.get(replaced);
       if (previous && !isUnwanted(previous)) {
@@ -187,7 +188,9 @@ export class Outbox {
     if (step) step.isReplaced = versions.length === step.size;
     // The first version in the queue keeps its turn. Otherwise the last shapes of a large selection would not move during a drag.
     // Over HTTP, such outdated versions would delay the last ones.
-    const keepsTurn = versions.every(({ previous }) => !previous) && this.#node && !this.#inkmesh._fallback.isOn;
+    const now = this.#inkmesh._clock.now();
+    const isFirst = ({ previous, notBefore }) => !previous && !(notBefore > now);
+    const keepsTurn = versions.every(isFirst) && this.#node && !this.#inkmesh._fallback.isOn;
     for (const version of versions) {
       if (isSpare(version) && !keepsTurn) this.#drop(version);
       else this.#versions.removeCopies(version);
@@ -311,6 +314,10 @@ export class Outbox {
         if ((refused && (isAddition || refused.isFrozen)) || this.#entries.has(entry.after)) continue;
         // Later additions wait, too: they are painted in the order in which they are stored.
         if (previous && !isStored(previous)) break;
+        if (entry.notBefore > now) {
+          next = Math.min(next, entry.notBefore);
+          break;
+        }
         if (entry.drops > this.#keeper.drops.done || (isAddition && unwanted.has(channel) && !entry.cancelled)) break;
         if (outstanding >= most || this.transitMs > TRANSIT_MS_MAX) break;
         outstanding += entry.chain ? 2 : 1; // a drag would otherwise fill the history as fast as the line allows
@@ -428,14 +435,13 @@ export class Outbox {
 
   // ---- entries ------------------------------------------------------------------------------------------------------
 
-  /** @param {Entry} entry @param {number} sent @returns {Waiting} */
-  #waitingOf(entry, sent) {
-    const addedAt = this.#inkmesh._clock.now();
-    const kept = { ...entry, bytes: JSON.stringify(entry).length, sent, addedAt, dueAt: 0, copies: [] };
+  /** @param {any} kept An Entry, which gets the fields of its progress. @param {number} sent @returns {Waiting} */
+  #waitingOf(kept, sent, bytes = JSON.stringify(kept).length) {
+    Object.assign(kept, { bytes, sent, addedAt: this.#inkmesh._clock.now(), dueAt: 0, copies: [] });
     kept.calls = this.#inkmesh._token._calls;
     kept.acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
     kept.acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise
-    this.nextOp = Math.max(this.nextOp, entry.op + 1);
+    this.nextOp = Math.max(this.nextOp, kept.op + 1);
     if (this.#unauthorized) kept.refuse(this.#unauthorized);
     return kept;
   }

@@ -20,6 +20,7 @@
  * @property {number} sent How many attempts may have stored it.
  * @property {number} addedAt
  * @property {number} dueAt
+ * @property {number} [notBefore] Until then, it and later publishes are held, so that the next move can take its place.
  * @property {number} [drops] It is held until the storage has forgotten so many dropped publishes.
  * @property {number} [limit] The drawing's size limit, if that has delayed it.
  * @property {boolean} [isFrozen] Its last attempt was refused because the drawing is frozen.
@@ -49,9 +50,13 @@ export function viewOf(entry) {
 
 /** @param {Waiting} entry @returns {Entry} For the storage. */
 export function recordOf(entry) {
-  const { cancelled, chain, previous, after, owner, isParked, client } = entry;
+  const { op, channel, data, removes, replace, cancelled, chain, previous, after, owner, isParked, client } = entry;
   return {
-    ...viewOf(entry),
+    op,
+    channel,
+    data,
+    removes,
+    replace,
     cancelled,
     chain,
     lacksNumber: previous && !previous.copies.length,

@@ -1,6 +1,7 @@
 // Shapes with ids and fields, which merge by field. docs/reference/protocol.md has the format of their versions.
 
 const ID_LENGTH_MAX = 256;
+const MOVING_US = 200_000; // a shape that changes again within this time is being dragged
 const TIE_US = 1_000; // two people who outbid the same stamp should not choose the same one
 
 /**
@@ -178,17 +179,19 @@ export class Shapes {
     const time = Math.floor(1_000 * this.#clock.now());
     const { created = (this.#created = Math.max(time, this.#created + 1)), stamps: old, version } = now ?? wanted;
     const stamps = new Map(old);
+    let isMoving = false;
     if (now) {
       const names = differences(now.fields, fields);
       if (names.length === 0) return [];
       const highest = [...stamps.values()].reduce((a, b) => Math.max(a, b), created);
       const stamp = time > highest ? time : Math.floor(highest + 1 + TIE_US * this.#clock.random());
+      isMoving = highest > created && Math.abs(time - highest) < MOVING_US;
       for (const field of names) stamps.set(field, stamp);
     }
     const changed = [...stamps].filter(([field, stamp]) => stamp !== created || !Object.hasOwn(fields, field));
     const data = { $shape: name.slice(0, -1), fields, created };
     if (changed.length > 0) Object.assign(data, { changed: Object.fromEntries(changed) });
-    return [{ name, data, version }];
+    return [{ name, data, version, isMoving }];
   }
 
   /** @param {readonly any[]} strokes @returns {State | undefined} */
