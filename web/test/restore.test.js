@@ -265,3 +265,57 @@ test('a pad goes back to any time, and undo and redo reverse that', async () => 
   }
   assert.ok(restores > SEEDS / 2);
 });
+
+test('a guest’s undo doubles nothing that the owner has brought back, even if she has not seen that', async () => {
+  for (const hasSeen of [true, false]) {
+    const { room, people, timelineOf } = await classOf(1);
+    const [owner, guest] = people;
+    owner.drawing.draw(...[1, 2].map((w) => ({ t: 'pen', c: '#000000', w, p: [[0, 0]] })));
+    await room.finish();
+    const { ts } = room.strokes.at(-1);
+    guest.drawing.clear();
+    await room.finish();
+    restorePad(owner.drawing, timelineOf(owner).at(ts), owner.restore, '');
+    if (hasSeen) await room.finish();
+    guest.drawing.undo();
+    await room.finish();
+    for (const { drawing } of people)
+      assert.deepEqual(
+        drawing.strokes.map(({ data }) => data.w),
+        [1, 2],
+      );
+  }
+});
+
+test('a board keeps all changes of two people who each change one shape several times', async () => {
+  const { room, people } = await classOf(1);
+  const [ann, bob] = people;
+  put(ann, box('a'));
+  await room.finish();
+  const changes = [[ann, { x: 1 }], [ann, { angle: 2 }], ...[3, 4, 5].map((y) => [bob, { y }]), [bob, { opacity: 6 }]]; // prettier-ignore
+  for (const [person, change] of changes) {
+    put(person, { ...person.versions.newest('a'), ...change });
+    await settle();
+  }
+  await room.finish();
+  for (const { versions } of people) {
+    const { x, angle, y, opacity } = versions.newest('a');
+    assert.deepEqual([x, angle, y, opacity], [1, 2, 5, 6]);
+  }
+});
+
+test('a shape keeps what somebody has changed while it was in another person’s hand', async () => {
+  const { room, people } = await classOf(1);
+  const [ann, bob] = people;
+  put(ann, box('a'));
+  await room.finish();
+  const before = ann.versions.newest('a');
+  put(bob, { ...before, opacity: 6 });
+  await room.finish();
+  ann.versions.write([ann.versions.next({ ...before, x: 1, ...stampsAfter(0) }, { before }, 2, 'Ann')]);
+  await room.finish();
+  assert.deepEqual(
+    bob.drawing.strokes.map(({ data: { e } }) => [e.x, e.opacity]),
+    [[1, 6]],
+  );
+});
