@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isPdf } from '../pages/common/is_pdf.js';
-import { layOut } from '../pages/board/pdf/pages.js';
+import { inReadingOrder, layOut } from '../pages/board/pdf/pages.js';
 import { pixelsOf } from '../pages/common/pdf/pixels.js';
 import { planSheets } from '../pages/board/print/sheets.js';
 import { frameOf } from '../pages/pad/whole_picture.js';
@@ -36,6 +36,20 @@ test('pages stand below each other, beside what is there', () => {
   const [first, second] = layOut(images, 'a', [-50, -60, 300, 400]);
   assert.deepEqual([first.y, second.x], [-60, first.x]);
   assert.ok(first.x > 300 && second.y > first.y + first.height && first.id !== second.id);
+});
+
+test('pages keep their order when they are moved', () => {
+  const images = Array(3).fill({ width: 1_000, height: 1_400 });
+  const [a, b] = [layOut(images, 'a'), layOut(images, 'b', [0, 0, 720, 3_000])];
+  const orderOf = (pages, moves) =>
+    inReadingOrder(pages.map((page) => ({ ...page, ...moves[page.id] })).reverse())
+      .map(({ id }) => id)
+      .join(' ');
+  for (const id of ['a-1', 'a-2', 'a-3']) {
+    for (const x of [-200, -1, 1, 200]) assert.equal(orderOf([...a, ...b], { [id]: { x } }), 'a-1 a-2 a-3 b-1 b-2 b-3');
+    for (const x of [-5_000, 800]) assert.equal(orderOf(a, { [id]: { x, y: 0 } }), 'a-1 a-2 a-3');
+  }
+  assert.equal(orderOf(a, { 'a-3': { x: 9, y: -1_100 } }), 'a-3 a-1 a-2', 'a column is read from its top');
 });
 
 test('a worksheet has a sheet for each page, which includes notes in its margin', () => {

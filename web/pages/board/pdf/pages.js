@@ -9,12 +9,26 @@ const [MARGIN_PX, TOP_PX] = [16, 140]; // the header and the tools are above the
 export const isPage = ({ type, customData }) => type === 'image' && Boolean(customData?.pdfPage);
 
 /**
- * The pages of each PDF are a column.
+ * Pages that stand above each other are a column, as each PDF is at first. The pages of a single PDF that are spread out in another way
+ * follow their numbers.
  *
- * @template {{x: number, y: number}} Page
- * @param {Page[]} pages They are sorted in place.
+ * @template {{x: number, y: number, width: number, customData?: Record<string, any>}} Page
+ * @param {Page[]} pages
+ * @returns {Page[]}
  */
-export const inReadingOrder = (pages) => pages.sort((a, b) => a.x - b.x || a.y - b.y);
+export function inReadingOrder(pages) {
+  /** @type {Page[][]} */
+  const columns = [];
+  for (const page of [...pages].sort((a, b) => a.x - b.x)) {
+    const isInLast = columns.at(-1)?.some(({ x, width }) => page.x < x + width / 2);
+    if (isInLast) columns.at(-1).push(page);
+    else columns.push([page]);
+  }
+  const ordered = columns.flatMap((column) => column.sort((a, b) => a.y - b.y));
+  const numberOf = (/** @type {Page} */ page) => page.customData.pdfPage;
+  const isSpreadOut = columns.length > 1 && new Set(pages.map(numberOf)).size === pages.length;
+  return isSpreadOut ? ordered.sort((a, b) => numberOf(a) - numberOf(b)) : ordered;
+}
 
 /**
  * The elements of pages, one below the other. Each has the same id as its image.
