@@ -146,3 +146,34 @@ test('both versions of a library are read', () => {
   assert.deepEqual(libraryOf({ type: 'excalidrawlib', libraryItems: [item, null] }), [item]);
   assert.equal(libraryOf({ type: 'excalidraw', elements: [] }), undefined);
 });
+
+test('an arrow ends at its shapes, wherever they were moved meanwhile', () => {
+  const box = (id, more) => ({
+    id,
+    type: 'rectangle',
+    x: 0,
+    y: 0,
+    width: 100,
+    height: 100,
+    version: 1,
+    versionNonce: 1,
+    ...more,
+  });
+  const bound = (elementId, more) => ({ elementId, focus: 0, gap: 5, ...more });
+  const ends = { startBinding: bound('a'), endBinding: bound('b') };
+  const arrow = box('arrow', { type: 'arrow', x: 105, y: 50, points: [[0, 0], [190, 0]], ...ends }); // prettier-ignore
+  const route = (a, b, more) => {
+    const elements = [box('a', a), box('b', { x: 300, ...b }), { ...arrow, ...more }];
+    const shown = showAll(new Map(elements.map((one) => [one.id, one]))).get('arrow');
+    return shown?.points.map(([x, y]) => `${Math.round(shown.x + x)},${Math.round(shown.y + y)}`).join(' ');
+  };
+  assert.equal(route({}, {}), undefined);
+  assert.equal(route({}, { x: 900, isDeleted: true }), undefined);
+  assert.equal(route({}, { x: 900 }), '105,50 895,50');
+  assert.equal(route({ y: 500 }, { x: 0, y: 900, type: 'ellipse' }), '50,605 50,895');
+  assert.equal(route({}, { x: 900, y: 25, height: 50, angle: Math.PI / 2, type: 'diamond' }), '105,50 920,50');
+  const elbowed = { elbowed: true, endBinding: bound('b', { fixedPoint: [0, 0.5] }) };
+  assert.equal(route({}, { x: 905, y: 200 }, elbowed), '105,50 505,50 505,250 905,250');
+  for (const odd of [{ points: null }, { points: [[0, 0]] }, { endBinding: 7 }, { endBinding: bound('arrow') }, { x: 'x' }]) // prettier-ignore
+    assert.doesNotMatch(`${route({ width: 0, height: 'x' }, { x: 900 }, odd)}`, /NaN|Infinity/);
+});

@@ -1,7 +1,8 @@
-// References between elements that would hide some of them.
+// References between elements that would hide or misplace some of them.
 //
 // A label is a text that names its shape, and the shape names it in turn. Excalidraw does not paint a text whose shape names another
 // one, or none. That happens when two people type into one empty shape, or when one types while another attaches an arrow.
+import { reattached } from './arrows.js';
 import { repair } from './repair.js';
 
 /** @typedef {import('./elements.js').Element} Element */
@@ -34,8 +35,8 @@ function referred(id, elements) {
 
 /**
  * Makes every element visible. A shape without a label gets one of the texts that name it, and further texts stand below the shape. A text
- * whose shape is missing becomes a free text, because the editor lets nobody select a label. Nothing is stored: all readers derive the
- * same result.
+ * whose shape is missing becomes a free text, because the editor lets nobody select a label. An arrow ends at its shapes. Nothing is
+ * stored: all readers derive the same result.
  *
  * @param {Map<string, Element | undefined>} elements By id.
  * @returns {Map<string, Element>} What to show in place of some of them. Each has a `versionNonce` of its own.
@@ -63,9 +64,13 @@ export function showAll(elements) {
     const others = texts.filter((text) => text !== label);
     if (others.length > 0) for (const text of below(repair(shape), label, others)) shown.set(text.id, text);
   }
-  for (const [id, element] of elements)
+  for (const [id, element] of elements) {
     if (element && hasFalseFrame(element, elements))
       shown.set(id, changed(shown.get(id) ?? element, { frameId: null }));
+    const ends =
+      element?.type === 'arrow' && !element.isDeleted && reattached(element, (other) => referred(other, elements));
+    if (ends) shown.set(id, changed(shown.get(id) ?? element, ends));
+  }
   return shown;
 }
 
