@@ -161,6 +161,15 @@ test('gaps say how much nodes have forgotten', () => {
   assert.equal(timelineOf(stroke(WS1, 1, 10), ...gaps, ...gaps).forgotten, 2 + 4);
 });
 
+test('what was removed permanently is not forgotten', () => {
+  const name = `${WS1.split('~')[1]}~expunged`;
+  const forgotten = (...ranges) =>
+    timelineOf({ origin: WS1, first: 3, seq: 8 }, { origin: WS2, seq: 1, removes: { [name]: ranges } }).forgotten;
+  assert.equal(forgotten([1, 9]), 0);
+  assert.equal(forgotten([7, 20], [1, 3], [3, 4]), 2);
+  assert.equal(forgotten([1, 2], [9, 9]), 6);
+});
+
 test('the history is read page by page, and says whether it is complete', async () => {
   const pages = [[stroke(WS1, 1, 10), stroke(WS1, 2, 20)], [stroke(WS2, 2, 30)]];
   const asked = [];

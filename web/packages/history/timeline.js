@@ -1,4 +1,5 @@
 import { compareStrokes, shapeOf } from '../client/drawing.js';
+import { NumberRanges, countWhile } from '../client/number_ranges.js';
 
 const EXPUNGED = /^([^~]+)~expunged$/; // in `removes`, names strokes of this epoch that are deleted from the history, too
 
@@ -49,7 +50,7 @@ export class Timeline {
   #strokes = new Map();
   /** @type {Map<string, Stroke>} By origin and number. Gaps that replace removals have no time: they count from the start. */
   #removals = new Map();
-  /** The sizes of gaps, by origin and first number. @type {Map<string, number>} */
+  /** By origin and first number. @type {Map<string, {origin: string, first: number, last: number}>} */
   #gaps = new Map();
   /** What follows from these, until something is added. @type {{entries: Entry[], versions: Set<string>, changes: Change[]} | undefined} */
   #result;
@@ -75,14 +76,28 @@ export class Timeline {
       }
       if (removes) this.#removals.set(`${origin} ${seq}`, stroke);
       const missing = isStroke ? seq - first : removes ? 0 : seq - first + 1; // a gap with `removes` stands for removals
-      if (missing > 0) this.#gaps.set(`${origin} ${first}`, missing);
+      if (missing > 0) this.#gaps.set(`${origin} ${first}`, { origin, first, last: first + missing - 1 });
     }
     this.#result = undefined;
   }
 
-  /** How many strokes were removed so long ago that nodes do not have them any more. */
+  /** How many strokes were removed so long ago that nodes do not have them any more. Those that were removed permanently do not count. */
   get forgotten() {
-    return [...this.#gaps.values()].reduce((sum, count) => sum + count, 0);
+    /** @type {Record<string, [number, number][]>} */
+    const listed = Object.create(null);
+    for (const { removes } of this.#removals.values()) {
+      for (const name in removes)
+        for (const range of EXPUNGED.test(name) ? removes[name] : []) (listed[name] ??= []).push(range);
+    }
+    const { all } = new NumberRanges(listed);
+    let count = 0;
+    for (const { origin, first, last } of this.#gaps.values()) {
+      const ranges = all[`${epochOf(origin)}~expunged`] ?? [];
+      count += last - first + 1;
+      for (let i = countWhile(ranges, ([, to]) => to < first); ranges[i]?.[0] <= last; ++i)
+        count -= Math.min(ranges[i][1], last) - Math.max(ranges[i][0], first) + 1;
+    }
+    return count;
   }
 
   /** Everything that people have done, the earliest first. Do not change the list. @returns {readonly Change[]} */
@@ -216,13 +231,7 @@ class RemovableList {
   }
 
   #placeOf(seq) {
-    let [low, high] = [0, this.entries.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.entries[middle].stroke.seq < seq) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countWhile(this.entries, ({ stroke }) => stroke.seq < seq);
   }
 
   #remaining(i) {
