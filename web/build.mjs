@@ -62,6 +62,9 @@ function withDarkPages(chunk) {
   return chunk.replace(isPhoto, '$&&&!$1.customData?.pdfPage');
 }
 
+/** Excalidraw writes an SVG file as HTML, which is no valid XML once a text has a no-break space or a control character. */
+const AS_XML = String.raw`new XMLSerializer().serializeToString($1).replace(/[\0-\x08\v\f\x0e-\x1f\ufffe\uffff]/g,"")`;
+
 /** Excalidraw makes up the colours of pointers and selections. Here they are the colours that people have on all pages. */
 const ownColors = {
   name: 'own-colors',
@@ -71,6 +74,8 @@ const ownColors = {
       for (const [pattern, replacement] of [
         [/=\(([\w$]+),([\w$]+)\)=>(?=`hsl\(\$\{Math\.abs\()/, '=($1,$2)=>$2?.color?.background??'],
         [/fillStyle=[\w$]+(?=,[\w$]+\.fillText\([^()]*actualBoundingBoxAscent)/, 'fillStyle="#fff"'], // the name at a pointer
+        [/(?<=new Blob\(\[)([\w$]+)\.outerHTML/, AS_XML],
+        [/(?<=\.then\([\w$]+=>)([\w$]+)\.outerHTML/, AS_XML], // for the clipboard
         [/import\("canvas-roundrect-polyfill"\)/, 'void 0'], // no supported browser needs it
       ]) {
         if (!pattern.test(text)) throw new Error(`${file} has changed: adapt ${pattern}`);
