@@ -3,6 +3,7 @@ import { element, setText } from '../common/dom.js';
 import { cardOf } from './cards.js';
 import { idOf } from '../common/entries.js';
 import { Search } from './search.js';
+import { currentSketch } from './sketches.js';
 
 const CARDS_AT_ONCE = 48;
 
@@ -19,6 +20,8 @@ export class OwnList {
   #user = '';
   #search = new Search([]);
   #query = '';
+  /** The entries whose sketches are in the search, or on their way. @type {Entry[] | undefined} */
+  #sketched;
   /** @type {Entry[]} */
   #found = [];
   #shown = '';
@@ -62,6 +65,7 @@ export class OwnList {
       whenEmpty,
     ];
     this.#search = new Search(entries);
+    void this.#searchSketches();
 
     const focused = document.activeElement;
     const before = [...this.#list.children].findIndex((card) => card.contains(focused));
@@ -80,6 +84,21 @@ export class OwnList {
   filter(query) {
     this.#query = query;
     this.#showFound(CARDS_AT_ONCE);
+    void this.#searchSketches();
+  }
+
+  /** This device has no words of what it has never opened. The first search reads them from the nodes. */
+  async #searchSketches() {
+    const { entries } = this;
+    if (!this.#query || !this.#user || this.#sketched === entries) return;
+    this.#sketched = entries;
+    const isWanted = () => entries === this.entries;
+    for (const entry of entries.filter(({ kind, words }) => !words && (kind === 'board' || kind === 'text'))) {
+      const sketch = await currentSketch(entry, this.#user, isWanted);
+      if (!isWanted()) return;
+      this.#search.addWords(entry, sketch?.words ?? '');
+      if (this.#search.find(this.#query).length !== this.#found.length) this.#showFound(CARDS_AT_ONCE);
+    }
   }
 
   /** @param {number} cards */

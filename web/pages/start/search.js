@@ -26,6 +26,11 @@ export class Search {
     });
   }
 
+  /** @param {Entry} entry @param {string} words Of its content. */
+  addWords(entry, words) {
+    this.#indexed.find((one) => one.entry === entry).all += ` ${fold(words)}`;
+  }
+
   /**
    * The entries that have all words of the query: pinned ones first, blank ones last, otherwise by their last change. Those with
    * the words in their title or name come before those with the words in their content.

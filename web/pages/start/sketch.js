@@ -1,6 +1,7 @@
 // Paints a small picture of a board or pad without an editor. Shapes are plain outlines, and images are grey.
 import { Drawing } from '../../packages/client/drawing.js';
 import { element } from '../common/dom.js';
+import { WORDS_LENGTH_MAX } from '../common/entries.js';
 import { join, readStrokes } from '../../packages/excalidraw/elements.js';
 import { around, boxOf, paint, readInk } from '../common/ink.js';
 import { planCopy } from '../list/copy_plan.js';
@@ -65,11 +66,11 @@ function partsOfShape(shape) {
   return [{ box: { left: x + left, top: y + top, right: x + right, bottom: y + bottom }, paint: paintShape }];
 }
 
-/** @param {import('../list/copy_plan.js').Stroke[]} strokes @returns {Part[]} */
+/** From bottom to top. @param {import('../list/copy_plan.js').Stroke[]} strokes */
 function shapesIn(strokes) {
   const shapes = [...readStrokes(strokes).elements.values()].map((versions) => join(versions.map(({ data }) => data)));
   const indexOf = (/** @type {any} */ { index }) => (typeof index === 'string' ? index : '');
-  return shapes.sort((a, b) => Number(indexOf(a) > indexOf(b)) - Number(indexOf(a) < indexOf(b))).flatMap(partsOfShape);
+  return shapes.sort((a, b) => Number(indexOf(a) > indexOf(b)) - Number(indexOf(a) < indexOf(b)));
 }
 
 /** @param {import('../list/copy_plan.js').Stroke[]} strokes @returns {Part[]} */
@@ -81,12 +82,19 @@ function linesIn(strokes) {
 /**
  * @param {import('../../packages/client/drawing.js').Stroke[]} history
  * @param {string} kind
- * @returns {string | undefined} A `data:` URL. Undefined if nothing can be seen.
+ * @returns {{src?: string, words: string}} `src`: a `data:` URL, unless nothing can be seen.
  */
 export function sketch(history, kind) {
   const drawing = new Drawing();
   drawing.add(history);
-  const parts = (kind === 'pad' ? linesIn : shapesIn)(drawing.strokes);
+  const shapes = kind === 'pad' ? [] : shapesIn(drawing.strokes);
+  const words = shapes.map(({ text, originalText = text }) => originalText).filter((text) => typeof text === 'string');
+  const parts = kind === 'pad' ? linesIn(drawing.strokes) : shapes.flatMap(partsOfShape);
+  return { src: pictureOf(parts), words: words.join(' ').slice(0, WORDS_LENGTH_MAX) };
+}
+
+/** @param {Part[]} parts */
+function pictureOf(parts) {
   if (parts.length === 0) return undefined;
   const { left, top, right, bottom } = around(parts.map(({ box }) => box));
   const scale = Math.min(1, SIDE_PX / Math.max(right - left, bottom - top));

@@ -1,5 +1,5 @@
 // Previews for the cards of a person's list that this device has never opened. They are made from what nodes have, for one card at
-// a time as it comes into view, and are kept only in this browser.
+// a time as it comes into view or is searched, and are kept only in this browser.
 import { belongsTo } from '../common/address.js';
 import { personalToken } from '../common/session.js';
 import { WORDS_LENGTH_MAX, keepSketch, sketchOf } from '../common/entries.js';
@@ -28,15 +28,20 @@ async function make(entry, user) {
     return { words: await readWords({ ...entry, token }, TEXT_BYTES_MAX, WORDS_LENGTH_MAX) };
   }
   const { strokes, more } = await readHistory(pathOf(entry), token, PAGES_MAX);
-  return more || strokes.length === 0 ? {} : { src: (await import('./sketch.js')).sketch(strokes, entry.kind) };
+  return more || strokes.length === 0 ? {} : (await import('./sketch.js')).sketch(strokes, entry.kind);
 }
 
-/** @param {Element} card @param {Entry} entry @param {string} user @returns {Promise<Sketch | undefined>} */
-async function current(card, entry, user) {
+/**
+ * @param {Entry} entry Not of an encrypted board.
+ * @param {string} user
+ * @param {() => boolean} isWanted Is asked when its turn has come.
+ * @returns {Promise<Sketch | undefined>}
+ */
+export async function currentSketch(entry, user, isWanted) {
   const kept = await sketchOf(entry, user);
   if (kept && kept.changedAt === entry.changedAt && Math.abs(Date.now() - kept.madeAt) < LIFETIME_MS) return kept;
   const renew = async () => {
-    if (!card.isConnected) return undefined;
+    if (!isWanted()) return undefined;
     // If nodes refuse it, the card shows no content.
     const made = await make(entry, user).catch((error) => (error.status ? {} : Promise.reject(error)));
     const sketch = { ...made, changedAt: entry.changedAt, madeAt: Date.now() };
@@ -62,5 +67,5 @@ export async function sketchWhenSeen(card, entry, user) {
     });
     watch.observe(card);
   });
-  return current(card, entry, user);
+  return currentSketch(entry, user, () => card.isConnected);
 }
