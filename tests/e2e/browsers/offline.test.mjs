@@ -187,7 +187,8 @@ it("the README's demo works with a reload after each step", async (test) => {
   await mesh.close();
   assert.equal(await board.page.getByText('cannot be loaded').count(), 0);
 
-  await button(board.page, 'Kill ws3').click();
+  await board.page.setViewportSize({ width: 640, height: 800 }); // half of a laptop's screen
+  await button(board.page, 'Kill ws3').dblclick();
   await button(board.page, 'Start ws3').waitFor();
   await board.page.reload();
   for (const id of ['ws2', 'ws3']) await button(board.page, `Start ${id}`).click();

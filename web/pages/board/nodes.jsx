@@ -1,4 +1,5 @@
-import { useEffect, useReducer, useState } from 'react';
+import { Footer, useDevice } from '@excalidraw/excalidraw';
+import { Fragment, useEffect, useReducer, useState } from 'react';
 import { findControls } from '../common/node_controls.js';
 
 const ACT_MS = 500; // until an action shows
@@ -10,6 +11,7 @@ const REFRESH_MS = 2_000; // other pages have such buttons, too
  * @param {{connected?: string}} properties `connected`: the id of the node to which this page is connected.
  */
 export function Nodes({ connected }) {
+  const Place = useDevice().editor.isMobile ? Fragment : Footer; // a narrow editor has no footer
   const [controls, setControls] = useState();
   const [, repaint] = useReducer((count) => count + 1, 0);
   const warn = (error) => console.warn('inkmesh: the buttons for nodes do not work:', error.message);
@@ -28,19 +30,21 @@ export function Nodes({ connected }) {
     setTimeout(() => controls.refresh().then(repaint, warn), ACT_MS);
   };
   return (
-    <div className="nodes">
-      {controls.nodes.map((node) => (
-        <button
-          key={node.id}
-          type="button"
-          data-running={node.running}
-          aria-current={node.id === connected}
-          title={node.id === connected ? 'This page is connected to it' : undefined}
-          onClick={() => press(node).catch(warn)}
-        >
-          {node.running ? 'Kill' : 'Start'} {node.id}
-        </button>
-      ))}
-    </div>
+    <Place>
+      <div className="nodes">
+        {controls.nodes.map((node) => (
+          <button
+            key={node.id}
+            type="button"
+            data-running={node.running}
+            aria-current={node.id === connected}
+            title={node.id === connected ? 'This page is connected to it' : undefined}
+            onClick={() => press(node).catch(warn)}
+          >
+            {node.running ? 'Kill' : 'Start'} {node.id}
+          </button>
+        ))}
+      </div>
+    </Place>
   );
 }

@@ -6,6 +6,7 @@ import { addressWithoutToken, homeAddress, isGenerated, showAddress } from '../c
 import { atMost } from '../common/at_most.js';
 import { callNodes } from '../common/calls.js';
 import { fileNameOf, saveFile } from '../common/files.js';
+import { ignoreDoubleClicks } from '../common/double_clicks.js';
 import { FullPanel } from './full_panel.js';
 import { fullInWords } from '../common/full_words.js';
 import { Gate } from './gate.js';
@@ -20,6 +21,7 @@ import { LinkSource } from './link_source.js';
 import { whyRefused } from './link_words.js';
 import { ownLook, renameSelf } from '../common/look.js';
 import { describe } from '../common/mark.js';
+import { notices } from '../common/notices.js';
 import { keepForOffline } from '../common/offline.js';
 import { oldPensOfDrawing } from './old_pens.js';
 import { PensSwitch } from './pens_switch.js';
@@ -66,7 +68,7 @@ export class Frame {
   gate;
   /** The data of this person's strokes that no node has stored. follow() sets it. @type {() => unknown[]} */
   unsaved = () => [];
-  #texts;
+  texts;
   #pens;
   /** Tells whether the drawing is frozen. @type {import('../../packages/client/subscription.js').Subscription | undefined} */
   #subscription;
@@ -103,7 +105,9 @@ export class Frame {
     const { kind, name, token, stay } = place;
     const claims = { ...credential.claims, sub: publicIdOf(credential.claims.sub ?? credential.named?.person.id) };
     const start = `${homeAddress()}boards${stay ? '?stay=1' : ''}`;
-    this.#texts = texts;
+    ignoreDoubleClicks();
+    document.body.append(notices);
+    this.texts = texts;
     this.#isText = kind === 'text';
     this.credential = credential;
     const leave = new Leave(texts, {
@@ -129,7 +133,7 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
-    this.links = new LinkSource(texts, credential, { linkWith, isEncrypted });
+    this.links = new LinkSource(texts, credential, { linkWith, place });
     this.share = new SharePanel(texts, this.links, {
       name: isEncrypted || credential.token ? undefined : name,
       kind: texts[kind],
@@ -206,22 +210,22 @@ export class Frame {
       void this.links.learn();
     // A newer version of a refused change waits in its place, and has not been refused yet.
     this.#full = state.full ?? (state.waiting > 0 && isLive ? this.#full : undefined);
-    const mark = describe({ ...state, full: this.#full }, this.#texts, error, this.#isSlow);
+    const mark = describe({ ...state, full: this.#full }, this.texts, error, this.#isSlow);
     // In doubt, nobody is invited to write what may never be saved.
     if (this.#isBlocked !== false && this.#isText && connection === 'offline' && !state.overdue)
-      mark.advice = mark.detail = this.#isBlocked ? this.#texts.needsWebSockets : '';
+      mark.advice = mark.detail = this.#isBlocked ? this.texts.needsWebSockets : '';
     if (this.#isBlocked && !this.#isText && isLive && !(mark.advice ?? mark.detail))
-      mark.advice = mark.detail = this.#texts.overHttp;
+      mark.advice = mark.detail = this.texts.overHttp;
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
-      mark.advice = mark.detail = this.#texts.storageFailed;
+      mark.advice = mark.detail = this.texts.storageFailed;
     const wasWatching = this.isWatching;
     const isDown = this.#subscription?.frozen === true;
     this.isWatching = isDown && !this.links.mayAdminister;
     const isWatching = this.isWatching && !isShut;
-    if (isWatching && mark.advice === this.#texts.goOn) mark.advice = mark.detail = '';
+    if (isWatching && mark.advice === this.texts.goOn) mark.advice = mark.detail = '';
     this.#pens.show({ isDown, maySwitch: this.#maySwitchPens && !isShut, isWatching });
     const person = { mayMakeRoom: this.makeRoom !== undefined, isText: this.#isText };
-    const full = this.#full && !isShut ? fullInWords(this.#full, person, this.#texts, language) : undefined;
+    const full = this.#full && !isShut ? fullInWords(this.#full, person, this.texts, language) : undefined;
     this.#fullPanel.show(full);
     if (full) mark.detail ??= full.why;
     this.header.showState(mark, { isShut, isLive, readOnly: readOnly || isWatching });
@@ -297,7 +301,7 @@ export class Frame {
     const warn = (/** @type {Error} */ error) => console.warn('inkmesh: changes of other links stay unread:', error);
     const found = await Promise.all(this.#keptFinders.splice(0).map((find) => find().catch(warn)));
     const works = found.flatMap((some) => some || []);
-    if (works.length > 0 && !this.gate.isShown) await askAboutKept(this.#texts, works, (file) => this.#download(file));
+    if (works.length > 0 && !this.gate.isShown) await askAboutKept(this.texts, works, (file) => this.#download(file));
   }
 
   /** Saves the unsaved work as a file. */
@@ -425,7 +429,7 @@ export class Frame {
     const isOverHttp = () => client.state.transport === 'http';
     const showPeople = () => {
       if (isOverHttp() !== this.#isBlocked) this.showBlocked(isOverHttp());
-      if (isOverHttp()) return this.people.showUnknown(this.#texts.overHttp);
+      if (isOverHttp()) return this.people.showUnknown(this.texts.overHttp);
       const present = subscription.present.map((person) => ({ ...person, isSelf: person.client === client.client }));
       return this.people.show(present, subscription.total);
     };
@@ -451,7 +455,7 @@ export class Frame {
     this.offerRoom(async () => {
       const { makeRoom } = await import('../removal/make_room.js');
       const token = () => credential.strongest();
-      return makeRoom(this.#texts, { client, channel: drawing.channel, token, unsaved: this.unsaved });
+      return makeRoom(this.texts, { client, channel: drawing.channel, token, unsaved: this.unsaved });
     });
   }
 

@@ -1,5 +1,6 @@
 // Which links a page can give to others, and what they allow.
 import { callNodes, learnOtherNodes } from '../common/calls.js';
+import { isRefused } from '../list/list_sync.js';
 import { rightsInWords } from './link_words.js';
 import { askAccess } from '../common/session.js';
 import { language } from '../common/texts.js';
@@ -20,17 +21,17 @@ export class LinkSource {
   linkWith;
   #texts;
   #credential;
-  #isEncrypted;
+  #place;
 
   /**
    * @param {import('../common/texts.js').Texts} texts
    * @param {import('../common/credential.js').Credential} credential
-   * @param {{linkWith: (token?: string) => string, isEncrypted: boolean}} page
+   * @param {{linkWith: (token?: string) => string, place: import('../common/entries.js').Place}} page
    */
-  constructor(texts, credential, { linkWith, isEncrypted }) {
+  constructor(texts, credential, { linkWith, place }) {
     this.#texts = texts;
     this.#credential = credential;
-    this.#isEncrypted = isEncrypted;
+    this.#place = place;
     this.linkWith = linkWith;
     if (credential.owner || credential.allows(['admin'])) void learnOtherNodes();
   }
@@ -84,6 +85,10 @@ export class LinkSource {
     return { drawing: credential.drawing, token: () => credential.strongest(), isEncrypted: this.#isEncrypted };
   }
 
+  get #isEncrypted() {
+    return this.#place.kind === 'encrypted';
+  }
+
   get #anonymous() {
     return this.access?.anonymous ?? 'none';
   }
@@ -100,6 +105,11 @@ export class LinkSource {
     const fields = { right, ...(reset && { reset }) };
     const body = JSON.stringify({ ...credential.drawing, ...fields });
     return (await (await callNodes('POST', 'links', { token, body, patienceMs: PATIENCE_MS })).json()).token;
+  }
+
+  /** Whether nodes refuse a link's token. While none answers, the header says so. @param {string} token */
+  hasEnded(token) {
+    return isRefused(this.#place, token, 'unauthorized').catch(() => false);
   }
 
   /** @param {'read' | 'write'} right @param {string} [token] */
@@ -124,6 +134,7 @@ export class LinkSource {
     const isOpen = this.makesLinks && this.#anonymous !== 'none';
     return [
       { text: isOpen && texts[this.#anonymous === 'read' ? 'openView' : 'openEdit'], isWarning: true },
+      { text: this.makesLinks && this.isClosed && !this.#credential.link && texts.ownAddress, isWarning: false },
       { text: this.makesLinks && texts.shareHistory, isWarning: false },
       { text: this.#isEncrypted && texts.onlyKey, isWarning: false },
     ].filter(({ text }) => text);

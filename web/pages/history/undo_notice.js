@@ -1,5 +1,6 @@
 // The message after "Back to how it was". Its button is the undo of people without a keyboard.
 import { element, iconButton, setText } from '../common/dom.js';
+import { notices } from '../common/notices.js';
 
 const SHOWN_MS = 30_000; // once everything is saved
 
@@ -28,7 +29,6 @@ export function showUndoNotice(texts, undo, { drawing, frame } = {}) {
     if (notice.contains(document.activeElement) && focused instanceof HTMLElement) focused.focus();
     clearTimeout(timer);
     for (const end of ends.splice(0)) end?.();
-    if (notice.isConnected) document.body.classList.remove('has-undo-notice');
     notice.remove();
   };
   const update = () => {
@@ -48,8 +48,7 @@ export function showUndoNotice(texts, undo, { drawing, frame } = {}) {
   );
   // The page itself reports a refused change.
   ends.push(drawing?.client.on('state', update), drawing?.client.on('refused', hide), frame?.on('watching', hide));
-  document.body.append(notice);
-  document.body.classList.add('has-undo-notice');
+  notices.append(notice);
   update();
   hideLast = hide;
   return hide;

@@ -1,4 +1,6 @@
 import { confirmAction } from '../common/dialog.js';
+import { say } from '../common/notices.js';
+import { language } from '../common/texts.js';
 import { lastView, setLastView } from '../common/views.js';
 import { around, boxOf } from '../common/ink.js';
 
@@ -37,7 +39,7 @@ export function installActions({ drawing, hand, view, tools, status, pad, texts 
     const question = { action: texts.clear, text: texts.clearPad, warnings: [], tone: 'danger' };
     if (!(await confirmAction(texts, question)) || !status.mayDraw) return;
     drawing.erase(visible());
-    status.say('The board is clear. Undo brings everything back.');
+    say(texts.padCleared);
   });
   /** The place from which the whole drawing is visible. */
   const overview = () => {
@@ -46,6 +48,8 @@ export function installActions({ drawing, hand, view, tools, status, pad, texts 
   };
   const all = () => view.fly(overview());
   for (const [id, run] of Object.entries({ undo, redo, clear, all })) button(id).addEventListener('click', run);
+
+  nameTools(texts);
 
   const showSteps = () => {
     // A disabled button would lose the keyboard's focus.
@@ -93,4 +97,21 @@ export function installActions({ drawing, hand, view, tools, status, pad, texts 
       keep();
     }, REST_MS);
   });
+}
+
+/** @param {import('../common/texts.js').Texts} texts */
+function nameTools(texts) {
+  document.documentElement.lang = language;
+  /** @param {string} selector @param {string[]} names @param {ArrayLike<string>} [keys] Their shortcuts. */
+  const name = (selector, names, keys) =>
+    document.querySelectorAll(selector).forEach((part, i) => {
+      part.setAttribute('aria-label', names[i]);
+      const control = /** @type {HTMLElement | null} */ (part.closest('label, button'));
+      if (control) control.title = keys?.[i] ? `${names[i]} (${keys[i]})` : names[i];
+    });
+  name('#stage, #tools, #tools [role=radiogroup]', [texts.drawing, texts.tools, texts.color, texts.tools, texts.width]);
+  name('[name=color]', texts.colors, '123456789');
+  name('[name=tool]', [texts.pen, texts.eraser], 'PE');
+  name('[name=width]', texts.widths);
+  name('#tools button', [texts.undo, texts.redo, texts.clear, texts.showAll], ['Ctrl+Z', 'Ctrl+Y', '', '0']);
 }

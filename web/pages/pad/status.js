@@ -1,5 +1,5 @@
-const MESSAGE_MS = 6_000;
-const STORAGE_FAILED = 'This browser cannot store your lines. Keep the page open until all are saved.';
+import { notices, say } from '../common/notices.js';
+
 const TROUBLE = { rate_limited: 'slowing down', unavailable: 'the node is busy' };
 
 /** Tells the header the state of the drawing, and shows short messages. */
@@ -13,10 +13,9 @@ export class Status {
   #wasLive = false;
   #isOffline = false;
   #knowsShapes = false;
-  #messageTimer;
 
   /**
-   * @param {Record<'elsewhere' | 'toast', HTMLElement>} elements `elsewhere` links to the board, and has a button that
+   * @param {Record<'elsewhere', HTMLElement>} elements `elsewhere` links to the board, and has a button that
    *     closes it.
    * @param {import('../../packages/client/inkmesh.js').Editor} drawing
    * @param {import('../frame/frame.js').Frame} frame
@@ -32,20 +31,21 @@ export class Status {
     drawing.on('refused', ({ code, message }) => {
       if (this.#connection === 'refused') return; // the gate says it
       this.#readOnly ||= code === 'forbidden';
-      this.say(`Your last change is lost: ${message}`);
+      say(`${frame.texts.notSaved}: ${message}`);
     });
     client.on('storage_failed', () => {
-      if (client.state.unkept > 0) this.say(STORAGE_FAILED);
+      if (client.state.unkept > 0) say(frame.texts.storageFailed);
     });
     addEventListener('beforeunload', (event) => client.state.unkept > 0 && event.preventDefault());
     client.on('ack', (_, { copies }) => (this.#copies = copies ?? this.#copies));
     client.on('offline', (isOffline) => (this.#isOffline = isOffline));
-    drawing.on('steps', () => (elements.toast.hidden = true)); // it was about the change before
+    drawing.on('steps', () => say('')); // it was about the change before
     const show = () => this.#show();
     for (const event of ['state', 'ack', 'offline']) client.on(event, show);
     for (const event of ['state', 'live', 'refused']) subscription.on(event, show);
     for (const event of ['changed', 'refused']) drawing.on(event, show);
     frame.on('watching', show);
+    notices.append(elements.elsewhere);
     elements.elsewhere.querySelector('button').addEventListener('click', () => {
       this.#knowsShapes = true;
       show();
@@ -64,11 +64,7 @@ export class Status {
 
   /** Shows a message for some seconds. */
   say(text) {
-    const { toast } = this.#elements;
-    toast.textContent = text;
-    toast.hidden = false;
-    clearTimeout(this.#messageTimer);
-    this.#messageTimer = setTimeout(() => (toast.hidden = true), MESSAGE_MS);
+    say(text);
   }
 
   /** As that of a board. */

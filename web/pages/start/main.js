@@ -3,6 +3,7 @@ import { belongsTo } from '../common/address.js';
 import { atMost } from '../common/at_most.js';
 import { learnOtherNodes } from '../common/calls.js';
 import { element, setText } from '../common/dom.js';
+import { ignoreDoubleClicks } from '../common/double_clicks.js';
 import { isComposing } from '../common/keys.js';
 import { keepForOffline } from '../common/offline.js';
 import { currentPerson, isSignedOut, personalToken, watchPerson } from '../common/session.js';
@@ -35,6 +36,7 @@ const FIRST_ANSWER_MS = 3_000; // how long the cards wait to learn whether the c
 
 const { token, stay, invitation, isBackFromProxy, isDamaged } = readArrival() ?? (await new Promise(() => {}));
 addEventListener('hashchange', () => location.reload()); // another token
+ignoreDoubleClicks();
 const rights = new Rights(token, stay);
 const bestTokens = new BestTokens(token, (entry, one) => isRefused(entry, one, 'unauthorized'));
 const clusterAnswer = rights.askCluster();

@@ -1,5 +1,6 @@
 // Tells a person that words which she has just written, or written offline, are only in the history.
 import { element, iconButton, setText } from '../common/dom.js';
+import { notices } from '../common/notices.js';
 
 /**
  * @param {import('../common/texts.js').Texts} texts
@@ -18,7 +19,7 @@ export function deletedNotice(texts, openHistory) {
     iconButton('close', texts.close, { onclick: () => notice.remove() }),
   );
   return () => {
-    if (!notice.isConnected) document.body.append(notice);
+    if (!notice.isConnected) notices.append(notice);
     setText(words, texts.wordsDeleted);
   };
 }
