@@ -161,6 +161,12 @@ test('a problem is shown once, with the nodes that report it', () => {
   ]);
 });
 
+test('the page claims nothing about nodes that do not answer it', () => {
+  for (const first of [watched('ws1'), watched('ws1', statusOf('ws1'))])
+    assert.match(summarize([first, watched('ws2')]).problems[0].text, /no answer from .*ws2/);
+  assert.equal(summarize([watched('ws1')]).hasDrawings, undefined);
+});
+
 test('nodes are in the order of their numbers', () => {
   assert.deepEqual(
     summarize(['ws10', 'ws2', 'ws1'].map((id) => watched(id))).nodes.map(({ id }) => id),

@@ -1,4 +1,5 @@
 // The figures of the page, computed from the answers of all nodes. No part of it depends on the browser.
+import { listed } from './format.js';
 
 /** Why something is sent from one node to another. */
 export const REASONS = ['interest', 'home', 'standin', 'signals'];
@@ -52,8 +53,8 @@ export const REASONS = ['interest', 'home', 'standin', 'signals'];
  * @property {Flow[]} flows Of all drawings.
  * @property {{between: [string, string], isUp: boolean}[]} links Between nodes that run.
  * @property {DrawingFigures[]} drawings The busiest ones first.
- * @property {boolean} hasDrawings False where the nodes do not tell the names of drawings.
- * @property {{text: string, by: string[]}[]} problems With the nodes that report them.
+ * @property {boolean} [hasDrawings] False where the nodes do not tell the names of drawings. Undefined while none answers.
+ * @property {{text: string, by: string[]}[]} problems With the nodes that report them. Empty only if all nodes answer.
  * @property {string} [devControls] See common/node_controls.js.
  */
 
@@ -235,13 +236,15 @@ export function summarize(watched) {
   const latest = answering.map((node) => node.answers.at(-1).status);
   const strokesPerS = answering.reduce((sum, node) => sum + rate(span(node), readAccepted), 0);
   const figures = nodes.map((node) => figuresOf(node, answering, strokesPerS));
+  const silent = nodes.filter((node) => !node.answers.length).map(({ id }) => id);
+  const unknown = { text: `This page gets no answer from ${listed(silent)}, so it cannot show all problems.`, by: [] };
   return {
     nodes: figures,
     flows: answering.flatMap(flowsOf),
     links: linksOf(nodes, new Map(figures.map(({ id, state }) => [id, state]))),
     drawings: drawingsOf(answering),
-    hasDrawings: latest.some((status) => status.busy_channels),
-    problems: problemsOf(latest),
+    hasDrawings: latest.length ? latest.some((status) => status.busy_channels) : undefined,
+    problems: [...problemsOf(latest), ...(silent.length ? [unknown] : [])],
     devControls: latest.find((status) => status.dev_controls)?.dev_controls,
   };
 }

@@ -27,6 +27,9 @@ function possible(controlled, isAlone) {
   return isAlone ? ['stop', 'kill'] : ['stop', 'kill', link];
 }
 
+/** @param {import('./figures.js').NodeFigures} node */
+const answers = ({ state }) => state === 'ready' || state === 'waits';
+
 function createNode(press) {
   return (node) =>
     element(
@@ -71,10 +74,7 @@ export function showNodes({ nodes }, controls, press) {
         `${node.storedStrokes.toLocaleString('en')} stored`,
       ];
       const lag = node.lag > 0 && `${node.lag.toLocaleString('en')} unconfirmed`;
-      setText(
-        row.querySelector('.numbers'),
-        [...(node.state === 'ready' || node.state === 'waits' ? numbers : []), lag].filter(Boolean).join(' · '),
-      );
+      setText(row.querySelector('.numbers'), [...(answers(node) ? numbers : []), lag].filter(Boolean).join(' · '));
       const offered = possible(controlled, nodes.length === 1);
       for (const button of row.querySelectorAll('button')) button.hidden = !offered.includes(button.dataset.action);
     },
@@ -86,12 +86,13 @@ export function showNodes({ nodes }, controls, press) {
  * @param {string | undefined} selected A channel.
  * @param {(channel: string) => void} select
  */
-export function showDrawings({ drawings, hasDrawings }, selected, select) {
+export function showDrawings({ nodes, drawings, hasDrawings }, selected, select) {
   const hint = hasDrawings
     ? 'Choose one to see which nodes get its strokes. The others get nothing of it.'
     : 'Without tokens, everybody who knows the name of a drawing can change it. So the nodes tell only of one that you name.';
-  setText($('drawings-hint'), drawings.length || !hasDrawings ? hint : 'Nobody has a drawing open.');
-  $('find').hidden = hasDrawings;
+  const none = nodes.every(answers) ? 'Nobody has a drawing open.' : 'Not known for nodes that do not answer.';
+  setText($('drawings-hint'), drawings.length || hasDrawings === false ? hint : none);
+  $('find').hidden = hasDrawings !== false;
   const create = ({ channel }) => {
     const button = element('button', { type: 'button' }, element('strong'), element('span'));
     button.addEventListener('click', () => select(channel));
@@ -167,13 +168,13 @@ export function showHappenings({ list }) {
 
 /** @param {import('./figures.js').Figures} figures */
 export function showSummary({ nodes }) {
-  const answering = nodes.filter(({ state }) => state === 'ready' || state === 'waits');
+  const answering = nodes.filter(answers);
   const clients = nodes.reduce((sum, { connections }) => sum + connections, 0);
   const strokes = nodes.reduce((sum, { strokesPerS }) => sum + strokesPerS, 0);
-  const all = answering.length === nodes.length;
+  const all = nodes.length > 0 && answering.length === nodes.length;
   const whole = nodes.length === 1 ? '1 node answers' : `All ${nodes.length} nodes answer`;
   const state = all ? whole : `${answering.length} of ${counted(nodes.length, 'node')} answer`;
-  setText($('health'), state);
+  setText($('health'), nodes.length ? state : 'No node answers');
   $('health').className = all ? '' : 'bad';
-  setText($('load'), `· ${counted(clients, 'client')} · ${perSecond(strokes)} strokes/s`);
+  setText($('load'), answering.length ? `· ${counted(clients, 'client')} · ${perSecond(strokes)} strokes/s` : '');
 }

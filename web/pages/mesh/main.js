@@ -1,5 +1,6 @@
 import { NodeControls } from '../common/node_controls.js';
 import { pageAddress, readAddress, stays } from '../common/address.js';
+import { ignoreDoubleClicks } from '../common/double_clicks.js';
 import { keepForOffline } from '../common/offline.js';
 import { readToken } from '../common/token.js';
 import { summarize } from './figures.js';
@@ -36,9 +37,9 @@ let figures;
 
 function show() {
   $('cluster').hidden = !figures.nodes.length;
+  showSummary(figures);
   if (!figures.nodes.length) return;
   const drawing = figures.drawings.find(({ channel }) => channel === selected);
-  showSummary(figures);
   showDrawings(figures, drawing?.channel, (channel) => {
     selected = channel === selected ? undefined : channel;
     show();
@@ -77,7 +78,12 @@ async function look() {
   await watch.poll();
   $('access').hidden = !watch.needsToken;
   $('refused').textContent = watch.needsToken && watch.token ? 'The nodes do not accept this token.' : '';
-  if (watch.needsToken) return void ($('health').textContent = 'A token is needed');
+  if (watch.needsToken) {
+    $('cluster').hidden = true; // its figures would be old ones
+    $('load').textContent = '';
+    $('health').textContent = 'A token is needed';
+    return;
+  }
   figures = summarize(watch.nodes.values());
   await updateControls();
   happenings.note(figures, Date.now());
@@ -99,6 +105,7 @@ $('access').addEventListener('submit', (event) => {
 });
 $('whiteboard').href = `./${location.search}${location.hash}`;
 $('boards').href = `boards${location.hash}`;
+ignoreDoubleClicks();
 void keepForOffline();
 await watch.poll(); // learns the other nodes, which are asked from then on
 run();

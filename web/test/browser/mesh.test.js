@@ -128,9 +128,11 @@ test('kill and start: the node catches up', async () => {
   assert.deepEqual(await row('ws3').getByRole('button').allTextContents(), ['Start']);
   const before = ann.seen('ann');
   await until('ann draws on', () => ann.seen('ann') > before + 10);
-  await press('Start ws3');
+  await shows('#problems', 'no answer from ws3');
+  await page.getByRole('button', { name: 'Start ws3' }).dblclick({ delay: 150 }); // "Cut off" takes its place
   await shows('#happenings', 'ws3 was started again');
   await shows('#summary', 'All 3 nodes answer');
+  assert.equal(await row('ws3').getByRole('button', { name: 'Heal' }).count(), 0);
   await until('bob is back and has all', () => bob.client.state.phase === 'connected' && bob.seen('ann') > before + 10);
   for (const { timer } of people) clearInterval(timer);
 });
