@@ -37,6 +37,8 @@ export class People {
   /** @type {Map<string, Partial<PersonSignal>>} The last signal of each client. */
   #signals = new Map();
   #isStale = true; // the editor does not show the newest pointers
+  /** The editors that tell when their person begins to follow somebody. */
+  #heard = new WeakSet();
   #ends;
   #name;
 
@@ -176,7 +178,7 @@ export class People {
     const { list } = this;
     const users = new Map(this.#editor.subscription.present.map(({ client, user }) => [client, user]));
     for (const { client, id, name, color, isSelf } of list.length > 1 ? list : []) {
-      const { pointer, tool = 'pointer', button = 'up', selected } = this.#signals.get(client) ?? {};
+      const { pointer, tool = 'pointer', button = 'up', selected, view } = this.#signals.get(client) ?? {};
       const shown = colorOf({ name, color, user: users.get(client) });
       collaborators.set(client, {
         id,
@@ -186,6 +188,7 @@ export class People {
         color: { background: shown, stroke: shown },
         isCurrentUser: isSelf,
         button,
+        view: isView(view) ? view : undefined, // without it, nobody can follow this person
         pointer: isPlace(pointer) ? { x: pointer[0], y: pointer[1], tool } : undefined,
         selectedElementIds: Object.fromEntries(
           (Array.isArray(selected) ? selected : []).filter(isText).map((key) => [key, true]),
@@ -195,6 +198,10 @@ export class People {
     for (const api of editors) {
       api.updateScene({ collaborators });
       this.#follow(api, zoomToFitBounds);
+      if (this.#heard.has(api)) continue;
+      this.#heard.add(api);
+      // Somebody who does not move sends no signal.
+      this.#ends.push(api.onUserFollow(() => this.#follow(api, zoomToFitBounds)));
     }
   }
 
@@ -202,7 +209,7 @@ export class People {
   #follow(api, zoomToFitBounds) {
     const appState = api.getAppState();
     const view = this.#signals.get(appState.userToFollow?.socketId)?.view;
-    if (!Array.isArray(view) || view.length !== 4 || !view.every(Number.isFinite)) return;
+    if (!isView(view)) return;
     const { scrollX, scrollY, zoom } = zoomToFitBounds({ bounds: view, appState, fitToViewport: true }).appState;
     const isThere = scrollX === appState.scrollX && scrollY === appState.scrollY && zoom.value === appState.zoom.value;
     if (!isThere) api.updateScene({ appState: { scrollX, scrollY, zoom } });
@@ -219,3 +226,4 @@ export class People {
 
 const isText = (value) => typeof value === 'string';
 const isPlace = (value) => Array.isArray(value) && value.length === 2 && value.every(Number.isFinite);
+const isView = (value) => Array.isArray(value) && value.length === 4 && value.every(Number.isFinite);

@@ -1,10 +1,11 @@
 // The board that every node serves at `/`: Excalidraw with the hook of inkmesh-excalidraw.
 import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
-import { Excalidraw, Footer, WelcomeScreen } from '@excalidraw/excalidraw';
+import { Excalidraw, WelcomeScreen } from '@excalidraw/excalidraw';
 import { addressOf, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../frame/frame.js';
+import { say } from '../common/notices.js';
 import { Reachable } from '../common/reachable.js';
 import { currentPerson } from '../common/session.js';
 import { signedInMark } from '../common/signed_in_mark.js';
@@ -18,6 +19,7 @@ import { drawByKeyboard } from './keyboard.js';
 import { Library } from './library.js';
 import { Menu } from './menu.jsx';
 import { Nodes } from './nodes.jsx';
+import { Notice } from './notice.jsx';
 import { useOpenedFile } from './opened_file.js';
 import { OwnWords } from './own_words.js';
 import { useInkmesh } from '../../packages/excalidraw/index.js';
@@ -193,21 +195,19 @@ function Board({ replace, layer }) {
             <WelcomeScreen.Hints.MenuHint />
             <WelcomeScreen.Hints.ToolbarHint />
           </WelcomeScreen>
-          <Footer>
-            <Nodes connected={state.node} />
-          </Footer>
+          <Nodes connected={state.node} />
           <EncryptedBoard />
           <OwnWords />
           {isPartMissing && isLive && (
-            <p className="notice" role="alert">
+            <Notice role="alert">
               {texts.partMissing} <button onClick={() => reload(forSelf(pageAddress().href))}>{texts.reload}</button>
-            </p>
+            </Notice>
           )}
           {hasHandwriting && !isHandwritingKnown && !isPartMissing && (
-            <p className="notice" role="status">
+            <Notice role="status">
               {texts.hasHandwriting} <a href={forSelf(pad)}>{texts.pad}</a>{' '}
               <button onClick={() => setIsHandwritingKnown(true)}>{texts.close}</button>
-            </p>
+            </Notice>
           )}
         </Excalidraw>
       </div>
@@ -304,7 +304,10 @@ function useFrame({ drawing, excalidraw, state, readOnly, error, hasUnstoredFile
     const focus = () => document.querySelector('#board .excalidraw').focus();
     frame.on('done', focus);
     frame.on('goTo', ({ client, name }) => {
-      excalidraw.updateScene({ appState: { userToFollow: { socketId: client, username: name ?? texts.someone } } });
+      const userToFollow = { socketId: client, username: name ?? texts.someone };
+      if (excalidraw.getAppState().collaborators.get(client)?.view)
+        excalidraw.updateScene({ appState: { userToFollow } });
+      else say(texts.placeUnknown); // viewers send no signals
       focus();
     });
   }, [excalidraw]);
