@@ -3,6 +3,7 @@ import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { useBoard } from './board_context.js';
 import { takeOver } from './encrypted_copy.js';
 import { encryption, reading } from './encrypted_page.js';
+import { Notice } from './notice.jsx';
 
 /** What people must know of an encrypted board. Shows nothing on others. */
 export function EncryptedBoard() {
@@ -31,23 +32,20 @@ export function EncryptedBoard() {
   }, [isOpen, excalidraw, texts]);
   const unread = sealed + plain;
   if (isNew && isOpen && unread <= known) {
-    const copy = () => {
-      setIsNew(false);
-      frame.share.popup.open();
-    };
+    const copy = async () => setIsNew(!(await frame.share.copy()));
     return (
-      <p className="notice" role="status">
+      <Notice role="status">
         {texts.onlyKey} <button onClick={copy}>{texts.copy}</button>{' '}
         <button onClick={() => setIsNew(false)}>{texts.close}</button>
-      </p>
+      </Notice>
     );
   }
   return (
     unread > known && (
-      <p className="notice" role="alert">
+      <Notice role="alert">
         {otherKey && texts.wrongKey} {texts.unread.replace('{n}', String(unread))}{' '}
         <button onClick={() => setKnown(unread)}>{texts.close}</button>
-      </p>
+      </Notice>
     )
   );
 }

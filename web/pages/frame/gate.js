@@ -58,7 +58,7 @@ export class Gate {
     const needsLink = why !== 'shutDeleted' && why !== 'shutSignedOut';
     const hasCodes = needsLink && signIn !== 'off'; // the start page has the field
     const advice = [
-      needsLink && texts.askForLink,
+      needsLink && (why === 'shutNoLink' ? texts.askForShare : texts.askForLink),
       hasCodes && texts.doorLink,
       { off: '', proxy: texts.signInIfYours, invitation: texts.inviteIfYours }[signIn],
     ].filter(Boolean);

@@ -20,6 +20,8 @@ export class MadeLink {
   /** @type {string | undefined} */
   #token;
   #requests = 0;
+  #isChecking = false;
+  #panel;
   /** Settles when the last reset has. @type {Promise<unknown>} */
   #resetting = Promise.resolve();
 
@@ -30,8 +32,10 @@ export class MadeLink {
    * @param {object} panel
    * @param {(link: MadeLink) => void} panel.enlarge Shows its codes.
    * @param {() => void} panel.copying Is called before the link replaces another in the clipboard.
+   * @param {(link: MadeLink) => unknown} panel.ended Is called when nodes no longer accept it.
    */
-  constructor(texts, right, source, { enlarge, copying }) {
+  constructor(texts, right, source, panel) {
+    this.#panel = panel;
     this.#texts = texts;
     this.#source = source;
     this.right = right;
@@ -41,12 +45,6 @@ export class MadeLink {
     /** @param {string} style @param {(event: MouseEvent) => unknown} onclick @param {...(Node | string)} content */
     const button = (style, onclick, ...content) =>
       element('button', { type: 'button', className: `control ${style}`, onclick }, ...content);
-    const copy = async () => {
-      copying();
-      this.#field.value = this.href;
-      const copied = right === 'write' ? texts.copiedEdit : texts.copiedView;
-      this.say((await copyField(this.#field)) ? copied : texts.copyByHand);
-    };
     const ask = () => {
       this.say('');
       this.#ask(true);
@@ -61,8 +59,8 @@ export class MadeLink {
     this.#buttons = element(
       'fieldset',
       { className: 'buttons' },
-      button('primary', copy, icon('copy'), texts.copy),
-      button('outlined', () => enlarge(this), icon('qr'), texts.joinCode),
+      button('primary', () => this.copy(), icon('copy'), texts.copy),
+      button('outlined', () => panel.enlarge(this), icon('qr'), texts.joinCode),
       button('reset', ask, texts.resetLink),
     );
     this.#retry = button('outlined', () => this.load(), texts.tryAgain);
@@ -98,6 +96,29 @@ export class MadeLink {
     this.show();
     await this.#resetting; // an earlier link would end with it
     await this.#request(false);
+  }
+
+  /** @returns {Promise<boolean>} Whether it is copied. */
+  async copy() {
+    if (!this.#token) return false; // the status says why
+    const { copiedEdit, copiedView, copyByHand } = this.#texts;
+    this.#panel.copying();
+    const isCopied = await copyField(this.#field);
+    this.say(!isCopied ? copyByHand : this.right === 'write' ? copiedEdit : copiedView);
+    return isCopied;
+  }
+
+  /** Replaces the link if it was reset elsewhere, or has expired. */
+  async check() {
+    const token = this.#token;
+    if (!token || this.#isChecking) return;
+    this.#isChecking = true;
+    const isEnded = await this.#source.hasEnded(token);
+    this.#isChecking = false;
+    if (!isEnded || token !== this.#token) return;
+    this.#panel.ended(this);
+    await this.load();
+    if (this.#token) this.say(this.#texts.resetDone, true);
   }
 
   /** Shows the link and what it allows. */

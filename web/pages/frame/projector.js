@@ -19,6 +19,8 @@ export class Projector {
   /** Counts the calls of close(), so that a view that is still loading does not open after one. */
   #closings = 0;
   #stopCode = () => {};
+  /** @type {import('./made_link.js').MadeLink | undefined} */
+  #made;
 
   /** @param {import('../common/texts.js').Texts} texts @param {import('./link_source.js').LinkSource} source */
   constructor(texts, source) {
@@ -36,6 +38,7 @@ export class Projector {
    */
   async open(link, { made, byName }) {
     this.close();
+    this.#made = made;
     const closings = this.#closings;
     const before = /** @type {HTMLElement | null} */ (document.activeElement);
     const display = made && import('./code_display.js').catch((error) => console.warn('inkmesh: no code:', error));
@@ -60,6 +63,11 @@ export class Projector {
     );
     this.#layOut(true);
     close.focus();
+  }
+
+  /** @param {import('./made_link.js').MadeLink} made */
+  shows(made) {
+    return made === this.#made;
   }
 
   /** The typed code stops working. */

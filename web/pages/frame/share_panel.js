@@ -9,6 +9,8 @@ import { MadeLink } from './made_link.js';
 import { Popup } from '../common/popup.js';
 import { Projector, loadQrCode } from './projector.js';
 
+const CHECK_MS = 2_000; // another device may reset a link that is shown
+
 /** @typedef {import('./link_source.js').LinkSource} LinkSource */
 
 export class SharePanel {
@@ -28,6 +30,8 @@ export class SharePanel {
   #projector;
   /** Whether the open panel shows the two links. @type {boolean | undefined} */
   #isMaking;
+  /** Settles when the open panel has its links, or has copied its only one. @type {Promise<unknown> | undefined} */
+  #ready;
 
   /**
    * @param {import('../common/texts.js').Texts} texts
@@ -53,6 +57,7 @@ export class SharePanel {
     const actions = {
       enlarge: (/** @type {MadeLink} */ link) => this.#projector.open(link.href, { made: link }),
       copying: () => this.#made.forEach((link) => link.href && link.say('')),
+      ended: (/** @type {MadeLink} */ link) => this.#projector.shows(link) && this.#projector.close(),
     };
     this.#made = /** @type {const} */ (['write', 'read']).map((right) => new MadeLink(texts, right, source, actions));
     this.panel = element('section', { id: 'sharing', className: 'panel', ariaLabel });
@@ -62,10 +67,18 @@ export class SharePanel {
       this.#isMaking = undefined;
       this.#projector.close();
       this.refresh();
-      if (!this.#isMaking) void this.#copy();
+      if (!this.#isMaking) this.#ready = this.#copy();
       void source.learn(); // the settings may have changed since the page opened
     };
     this.popup = new Popup(this.button, this.panel, opened, () => this.#projector.close());
+    setInterval(() => this.#isMaking && !this.panel.hidden && this.#made.forEach((link) => link.check()), CHECK_MS);
+  }
+
+  /** Opens the panel, and copies its link, or the one for editing. @returns {Promise<boolean>} Whether it is copied. */
+  async copy() {
+    this.popup.open();
+    const isCopied = await this.#ready;
+    return this.#isMaking ? this.#made[0].copy() : isCopied === true;
   }
 
   /** Shows what the source knows by now. */
@@ -78,7 +91,7 @@ export class SharePanel {
       const links = isMaking ? this.#made.map((link) => link.element) : [this.#single];
       this.panel.replaceChildren(...links, this.#notes, this.#projector.element);
       this.#field.value = source.linkWith(source.passedOn);
-      if (isMaking) for (const link of this.#made) void link.load();
+      if (isMaking) this.#ready = Promise.all(this.#made.map((link) => link.load()));
       else void this.#showCode();
     }
     for (const link of isMaking ? this.#made : []) link.show();
@@ -96,6 +109,7 @@ export class SharePanel {
     this.#copied.textContent = '';
     const isCopied = await copyField(this.#field);
     this.#copied.textContent = isCopied ? this.#texts.linkCopied : this.#texts.copyByHand;
+    return isCopied;
   }
 
   async #showCode() {
