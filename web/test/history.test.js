@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStrokes, removesOf, withoutGone } from '../packages/excalidraw/elements.js';
 import { bringBack, compareWithToday } from '../pages/board/history/bring_back.js';
-import { kindOf, sceneOf, strokesOf } from '../pages/board/history/scene.js';
+import { copiesOf, inWords, kindOf, sceneOf, strokesOf } from '../pages/board/history/scene.js';
 import { readSteps } from '../pages/common/steps.js';
 import { Timeline } from '../packages/history/timeline.js';
 
@@ -237,6 +237,25 @@ test('removing an element for good takes all its versions, its image, and nothin
     [seqs('b'), seqs('a'), seqs('c'), seqs('c', 'd'), seqs('x')],
     [[2, 4], [1, 3], [5], [5, 6, 7], undefined],
   );
+});
+
+test('the copies of an image are found by its id or by its file, also erased ones', () => {
+  const timeline = log(
+    { data: { e: shape('erased', { fileId: 'f1' }) } },
+    { data: { e: { id: 'erased', version: 2, versionNonce: 1, isDeleted: true } }, ...replaces(1) },
+    ...['f1', 'f2', 'f3'].map((fileId) => ({ data: { e: shape(`of ${fileId}`, { fileId }) } })),
+    ...Object.entries({ f1: 'same', f2: 'same', f3: 'other' }).map(([id, hash]) => ({ data: { f: { id, hash } } })),
+  );
+  const copies = (...ids) => copiesOf(new Set(ids), timeline);
+  assert.deepEqual(copies('of f1'), ['erased', 'of f2']);
+  assert.deepEqual([copies('of f3'), copies('erased', 'of f1', 'of f2'), copies('no image')], [[], [], []]);
+});
+
+test('a question accounts for each element that would be removed', () => {
+  const texts = { partPages: 'pages {n}', partImages: 'images {n}', partShapes: 'shapes {n}' };
+  const words = ['$& <b>\n\u202e1', '😀'.repeat(41), 'c', 'd', '', 7].map((text) => ({ type: 'text', text }));
+  const others = [{ type: 'image', customData: { pdfPage: 4 } }, { type: 'image' }, { type: 'frame' }];
+  assert.deepEqual(inWords([...words, ...others], texts), ['pages 1', 'images 1', 'shapes 4', '“$& <b> 1”', `“${'😀'.repeat(40)}…”`, '“c”']); // prettier-ignore
 });
 
 test('an old version of a shape keeps the label and the arrow that it has got since', () => {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cleanName } from '../pages/common/look.js';
-import { colorOf } from '../packages/excalidraw/person_color.js';
+import { colorOf, distinctColors } from '../packages/excalidraw/person_color.js';
 import { personInWords } from '../pages/common/person_label.js';
 import { planRoom } from '../pages/removal/room.js';
-import { boutsOf, readSteps } from '../pages/common/steps.js';
+import { boutsOf, hasBegunBefore, readSteps } from '../pages/common/steps.js';
 import { Timeline } from '../packages/history/timeline.js';
 
 const LEE = { client: 'hers', user: 'lee' };
@@ -83,5 +83,37 @@ test('"Make room" tells a user from a guest of her name', () => {
       ['Ms Lee', 'lee', [1]],
       ['Ms Lee', undefined, [2]],
     ],
+  );
+});
+
+test('twelve people have twelve colours, and the first keeps his own', () => {
+  for (let from = 0; from < 100; ++from) {
+    const people = Array.from({ length: 30 }, (_, i) => ({
+      name: `Pupil ${from + (i % 7)}`,
+      ...(i % 4 === 1 && { user: `u${i}`, color: i % 8 === 1 ? '#00aa55' : undefined }),
+    }));
+    const colors = distinctColors(people);
+    assert.deepEqual([colors[0], colors[1], new Set(colors.slice(0, 12)).size], [colorOf(people[0]), '#00aa55', 12]);
+  }
+});
+
+test('a guest who names himself is one author, and no other names are merged', () => {
+  const namesOf = (list, known) =>
+    readSteps(timelineOf(list.map(([who, by], i) => [who, { by }, 2e6 * i])).changes, undefined, known)
+      .steps.map(({ person }) => person.name)
+      .join();
+  const other = { client: 'other' };
+  assert.equal(namesOf([[GUEST, 'Calm Fox'], [other, 'Calm Fox'], [GUEST, 'Tom']]), 'Tom,Calm Fox,Tom'); // prettier-ignore
+  assert.equal(namesOf([[GUEST, 'Calm Fox']], new Map([[GUEST.client, 'Tom']])), 'Tom');
+  const imported = ['Ann', 'Bob', 'Calm Fox', 'Jade Owl'];
+  assert.equal(namesOf(imported.map((by) => [GUEST, by])), imported.join());
+});
+
+test('somebody has begun before a step if any earlier one is his, under any name and in any tab', () => {
+  const list = [[LEE, 'Ms Lee'], [GUEST, 'Tom'], [BOB, 'Bob'], [GUEST, 'Ann'], [{ client: 'tab' }, 'Tom'], [LEE, 'Lee']]; // prettier-ignore
+  const { steps } = readSteps(timelineOf(list.map(([who, by]) => [who, { by }])).changes);
+  assert.deepEqual(
+    steps.map((_, i) => hasBegunBefore(steps, i)),
+    [false, false, false, true, true, true],
   );
 });

@@ -56,7 +56,7 @@ async function open(path) {
 }
 
 /** Opens the history, and chooses the name without a mark. */
-async function beforeVandal() {
+async function beforeVandal(sentence = 'This is just before') {
   const { page } = teacher;
   if (page.url().includes('/pad')) await press(page, 'History');
   else {
@@ -65,7 +65,7 @@ async function beforeVandal() {
   }
   const dialog = page.getByRole('dialog', { name: 'History' });
   await press(dialog, NAME);
-  await dialog.getByText('This is just before').waitFor();
+  await dialog.getByText(sentence).waitFor();
   await dialog.getByRole('heading', { name: 'History Fractions' }).waitFor();
   await dialog.locator('.history-what').getByRole('img', { name: 'Signed in' }).waitFor();
   return dialog;
@@ -217,12 +217,13 @@ it('a name leads back bout by bout, the page says whose changes would go, and a 
     await until('it is unlocked', async () => !(await sheetOf(teacher)).locked);
     await pupil.change(id, { isDeleted: true });
     await allHold([teacher, pupil], 2);
-    const dialog = await beforeVandal();
+    const dialog = await beforeVandal('also made changes before this. Click the name again');
     const slider = dialog.getByRole('slider');
     if (action === 'Back to how it was') {
       const erased = dialog.getByText('Going back erases');
       assert.equal(await erased.locator('.person-label').count(), 1);
       await press(dialog, NAME);
+      await dialog.getByText('This is just before').waitFor();
       await erased.getByRole('img', { name: 'Signed in' }).waitFor();
     }
     await slider.press('End');

@@ -27,3 +27,26 @@ export function colorOf({ name, color, user }) {
   if (!user) return COLORS[hashOf(name) % COLORS.length];
   return RESERVED[(hashOf(name) + 4 + (hashOf(user) % 5)) % RESERVED.length];
 }
+
+/**
+ * Colours that tell up to twelve people apart. Each keeps that of colorOf(), unless somebody before has a similar one.
+ *
+ * @param {Parameters<typeof colorOf>[0][]} people
+ */
+export function distinctColors(people) {
+  const taken = new Set();
+  return people.map((person, i) => {
+    if (i % COLORS.length === 0) taken.clear();
+    const palette = person.user ? RESERVED : COLORS;
+    const own = colorOf(person);
+    // Steps of 5 visit all twelve hues, and lead far from the taken one.
+    const others = palette.map((_, step) => palette.at((palette.indexOf(own) + 5 * step) % palette.length));
+    const hueOf = (/** @type {string} */ color, by = 0) =>
+      palette.includes(color) ? COLORS.at((palette.indexOf(color) + by) % COLORS.length) : color;
+    const freeOf = (/** @type {number[]} */ near) =>
+      [own, ...others].find((color) => near.every((by) => !taken.has(hueOf(color, by))));
+    const color = freeOf([-1, 0, 1]) ?? freeOf([0]);
+    taken.add(hueOf(color));
+    return color;
+  });
+}

@@ -43,8 +43,10 @@ export function renameSelf(wanted, claims) {
 
 export const forgetName = () => remember('look', {});
 
+const MADE_UP = new Set(FIRST.flatMap((first) => SECOND.map((second) => `${first} ${second}`)));
+
 /** Whether a name is one that renameSelf() gives to people who have chosen none. @param {string} name */
-export const isMadeUp = (name) => FIRST.some((first) => SECOND.some((second) => name === `${first} ${second}`));
+export const isMadeUp = (name) => MADE_UP.has(name);
 
 /** Whether black letters are easier to read on a colour than white ones. @param {string} color `#rrggbb` */
 export function isLight(color) {

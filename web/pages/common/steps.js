@@ -1,5 +1,5 @@
 // The time line that people see: who has changed the drawing, step by step.
-import { isVisible } from './look.js';
+import { isMadeUp, isVisible } from './look.js';
 
 const SAME_STEP_US = 1_000_000; // changes of one person that follow each other so quickly are one step
 const STEP_US_MAX = 10_000_000;
@@ -104,25 +104,44 @@ export function boutsOf(steps, key) {
   return starts;
 }
 
+/**
+ * Whether the author of a step has changed anything before it, also under another name.
+ *
+ * @param {Step[]} steps
+ * @param {number} position
+ */
+export function hasBegunBefore(steps, position) {
+  const { key } = steps[position].person;
+  const writersOf = (/** @type {Step} */ { changes }) => changes.map(writerOf);
+  const his = new Set(steps.filter(({ person }) => person.key === key).flatMap(writersOf));
+  return steps.slice(0, position).some((step) => writersOf(step).some((writer) => his.has(writer)));
+}
+
 /** With the user, because a guest can give his client the name of anybody's. @param {{client: string, user?: string}} change */
 export const writerOf = ({ client, user }) => (user === undefined ? client : `${client} ${user}`);
 
 /**
- * Removals have no name: the other changes of their client have it.
+ * Removals have no name: the other changes of their client have it. A made-up name also yields to the one that its guest has chosen since.
  *
  * @param {readonly Change[]} changes
  * @param {Map<string, string>} known
  * @returns {(change: Change) => Person}
  */
 export function peopleOf(changes, known) {
-  const names = new Map(known);
-  for (const { client, user, drawn } of changes) {
-    const name = authorOf(drawn);
-    if (name) names.set(writerOf({ client, user }), name);
+  const names = new Map();
+  /** By writer and made-up name. */
+  const chosen = new Map();
+  const named = changes.map((change) => [writerOf(change), authorOf(change.drawn)]).filter(([, name]) => name);
+  for (const [writer, name] of [...named, ...known]) {
+    const last = names.get(writer);
+    if (isMadeUp(last) && name && !isMadeUp(name)) chosen.set(`${writer} ${last}`, name);
+    if (name) names.set(writer, name);
   }
   const people = new Map();
   return ({ client, user, drawn }) => {
-    const name = authorOf(drawn) ?? names.get(writerOf({ client, user }));
+    const writer = writerOf({ client, user });
+    const written = authorOf(drawn) ?? names.get(writer);
+    const name = chosen.get(`${writer} ${written}`) ?? written;
     const key = user !== undefined ? `user ${user}` : `name ${name}`;
     const person = people.get(key) ?? { key, name: undefined, client, user, steps: 0 };
     people.set(key, person);

@@ -1,7 +1,7 @@
 import { withRetries } from '../common/dialog.js';
 import { atMost } from '../common/at_most.js';
 import { element } from '../common/dom.js';
-import { colorOf } from '../common/look.js';
+import { distinctColors } from '../../packages/excalidraw/person_color.js';
 import { watchTheme } from '../common/theme.js';
 import { publishGone } from '../removal/gone.js';
 import { readHistory } from '../../packages/history/load.js';
@@ -52,6 +52,8 @@ export class HistoryPage {
   /** @type {import('../common/steps.js').Step[]} */
   #steps = [];
   #stepsOf;
+  /** By the keys of people. @type {Map<string, string>} */
+  #colors = new Map();
   /** The time of the step that reveal() has shown last. */
   #revealed;
   #page;
@@ -128,24 +130,41 @@ export class HistoryPage {
   }
 
   /**
-   * Asks, and then removes shapes or lines permanently.
+   * Asks whether to remove the selection permanently.
+   *
+   * @param {string[]} parts Names all that would be destroyed.
+   * @param {boolean} [hasCopies] Other shapes show one of its images.
+   * @returns {Promise<string | undefined>} `remove`, or `all` with those shapes. Undefined if the person cancels.
+   */
+  async askToRemove(parts, hasCopies) {
+    const { texts } = this.options;
+    const answers = { remove: texts.removeForGood, ...(hasCopies && { all: texts.removeCopies }) };
+    const named = hasCopies ? [...parts, texts.imageStays] : parts;
+    this.picture.inert = true; // the selection stays the one that the question names
+    const answer = await this.panel.ask(`${texts.removeQuestion} ${texts.copiesStay}`, answers, named);
+    this.picture.inert = false;
+    return answer;
+  }
+
+  /**
+   * Removes shapes or lines permanently.
    *
    * @param {Set<string>} names What pages know them by.
    * @param {Parameters<typeof removalOf>[2]} strokesOf
-   * @param {object} [more] As for publishGone().
+   * @param {{more?: object, remark?: string}} [options] `more`: as for publishGone(). `remark` follows the message of success.
    */
-  async remove(names, strokesOf, more) {
+  async remove(names, strokesOf, { more, remark = '' } = {}) {
     const { client, channel, credential, unsaved, texts } = this.options;
-    if (!(await this.panel.ask(`${texts.removeQuestion} ${texts.copiesStay}`, { remove: texts.removeForGood }))) return;
     const remover = new Remover({ client, channel, unsaved, token: () => credential.strongest() });
     const announce = () => atMost(GONE_MS, publishGone(client, channel, names, more));
     const run = removalOf(remover, this.timeline, strokesOf, announce);
     const end = new AbortController();
     addEventListener('beforeunload', (event) => event.preventDefault(), { signal: end.signal });
     // A failure is not shown in the panel, because the person may have closed the history meanwhile.
-    await withRetries(texts, texts.removeForGood, () => {
+    await withRetries(texts, texts.removeForGood, async () => {
       this.panel.progress = undefined;
-      return run().finally(() => (this.panel.progress = 1));
+      await run().finally(() => (this.panel.progress = 1));
+      this.panel.hint = `${texts.removed} ${remark}`;
     });
     end.abort();
   }
@@ -190,10 +209,8 @@ export class HistoryPage {
   }
 
   /** @param {import('../common/steps.js').Person} person */
-  colorOf({ client, user, name }) {
-    const { present } = this.options.subscription;
-    const isSame = (other) => other.user === user && (user || (name ? other.name === name : other.client === client));
-    return colorOf(present.find(isSame) ?? { name, user });
+  colorOf({ key }) {
+    return this.#colors.get(key);
   }
 
   /**
@@ -260,6 +277,13 @@ export class HistoryPage {
     const names = new Map(present.map((person) => [writerOf(person), person.name]));
     const { steps, people } = this.#stepsOf(this.timeline.changes, names);
     this.#steps = steps;
+    /** A token may choose a colour, which only presence has. @param {import('../common/steps.js').Person} person */
+    const lookOf = ({ client, user, name }) =>
+      present.find(
+        (other) => other.user === user && (user || (name ? other.name === name : other.client === client)),
+      ) ?? { name, user };
+    const inOrder = [...new Set(steps.map(({ person }) => person))]; // a newcomer changes nobody's colour
+    this.#colors = new Map(distinctColors(inOrder.map(lookOf)).map((color, i) => [inOrder[i].key, color]));
     this.panel.show(steps, people);
     this.paint();
   }

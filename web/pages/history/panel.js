@@ -2,7 +2,7 @@ import { Emitter } from '../../packages/client/emitter.js';
 import { element, icon as iconOf, iconButton } from '../common/dom.js';
 import { count } from '../common/mark.js';
 import { personInWords, personLabel } from '../common/person_label.js';
-import { boutsOf } from '../common/steps.js';
+import { boutsOf, hasBegunBefore } from '../common/steps.js';
 import { TimeLine } from './time_line.js';
 
 const PLAY_MS = 30_000; // all steps at normal speed; fewer steps take less
@@ -209,10 +209,11 @@ export class Panel extends Emitter {
    * Asks the person something.
    *
    * @param {string} text
-   * @param {Record<string, string>} answers The texts of the buttons, by what ask() returns. The first has the focus.
+   * @param {Record<string, string>} answers The texts of the buttons, by what ask() returns.
+   * @param {string[]} [destroyed] What a yes would destroy. Without it, the first answer has the focus, and otherwise "Cancel".
    * @returns {Promise<string | undefined>} Undefined if the person cancels.
    */
-  async ask(text, answers) {
+  async ask(text, answers, destroyed = []) {
     this.pause();
     const { question } = this.#parts;
     const before = /** @type {HTMLElement | null} */ (document.activeElement);
@@ -222,16 +223,17 @@ export class Panel extends Emitter {
       const buttons = Object.entries(choices).map(([value, label]) =>
         element('button', { type: 'button', textContent: label, onclick: () => resolve(value || undefined) }),
       );
-      question.replaceChildren(element('p', { textContent: text }), ...buttons);
+      const names = element('p', {}, ...destroyed.map((name) => element('strong', { dir: 'auto' }, `${name} `)));
+      question.replaceChildren(destroyed.length > 0 ? names : '', element('p', { textContent: text }), ...buttons);
       question.setAttribute('role', 'alertdialog');
-      question.setAttribute('aria-label', text);
+      question.setAttribute('aria-label', [...destroyed, text].join(' '));
       question.hidden = false;
       question.onkeydown = (event) => {
         if (event.key !== 'Escape') return;
         event.stopPropagation();
         resolve(undefined);
       };
-      buttons[0].focus();
+      buttons.at(destroyed.length > 0 ? -1 : 0).focus();
     });
     question.hidden = true;
     this.element.classList.remove('asks');
@@ -325,22 +327,29 @@ export class Panel extends Emitter {
     chip.addEventListener('click', () => {
       const wasPressed = this.#line.only === person.key;
       const isLeft = (/** @type {number} */ start) => start > 0 && (!wasPressed || start <= this.chosen);
-      const start = boutsOf(this.#steps, person.key).findLast(isLeft);
+      const starts = boutsOf(this.#steps, person.key).filter(isLeft);
+      const start = starts.pop();
       const isPressed = !wasPressed || start !== undefined;
       for (const other of this.#parts.people.querySelectorAll('button')) other.setAttribute('aria-pressed', 'false');
       chip.setAttribute('aria-pressed', String(isPressed));
       this.#line.only = isPressed ? person.key : undefined;
-      if (start !== undefined) this.#goBefore(person, start);
+      if (start !== undefined) this.#goBefore(person, start, starts.length > 0);
     });
     return element('li', {}, chip);
   }
 
-  /** @param {import('../common/steps.js').Person} person @param {number} first The position of a step of his. */
-  #goBefore(person, first) {
+  /**
+   * @param {import('../common/steps.js').Person} person
+   * @param {number} first The position of a step of his.
+   * @param {boolean} hasMore Another click goes further back.
+   */
+  #goBefore(person, first, hasMore) {
     this.pause();
     this.#choose(first - 1);
-    const [before, after] = this.#texts.beforePerson.split('{n}');
-    this.hint = this.#texts.beforePerson;
+    const { beforePerson, earlierToo, clickAgain } = this.#texts;
+    const text = hasBegunBefore(this.#steps, first) ? `${earlierToo} ${hasMore ? clickAgain : ''}` : beforePerson;
+    const [before, after] = text.split('{n}');
+    this.hint = text;
     this.#parts.note.replaceChildren(before, personLabel(person, this.#texts), after);
   }
 }

@@ -1,6 +1,7 @@
 // The history of a drawing on the pad. It reuses the pad's own parts: an old drawing is painted and moved as today's.
 import { Emitter } from '../../packages/client/emitter.js';
 import { element } from '../common/dom.js';
+import { count } from '../common/mark.js';
 import { HistoryPage } from '../history/page.js';
 import { personLabel } from '../common/person_label.js';
 import { restorePad, returning } from './restore_pad.js';
@@ -180,14 +181,15 @@ class PadHistory extends HistoryPage {
     return before.filter((stroke) => places.has(placeOf(stroke)) && !then.has(placeOf(stroke)));
   }
 
-  removeForGood() {
+  async removeForGood() {
     const names = new Set(this.#selected);
     // The remover's own timeline does not prepare its strokes, so they have no `place`.
     const isMeant = (stroke) => {
       const place = namedPlace(stroke.data);
       return names.has(placeOf(place?.ts < stroke.ts ? place : stroke));
     };
-    return this.remove(names, () => isMeant);
+    if (await this.askToRemove([count(this.options.texts.partLines, names.size)]))
+      await this.remove(names, () => isMeant);
   }
 }
 

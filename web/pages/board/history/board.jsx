@@ -14,7 +14,18 @@ import { HistoryPage } from '../../history/page.js';
 import { personLabel } from '../../common/person_label.js';
 import { restoreBoard } from './restore_board.js';
 import { showsAny } from '../../history/reveal.js';
-import { deletedBy, hidingKind, imagesAt, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
+import {
+  copiesOf,
+  deletedBy,
+  hidingKind,
+  imagesAt,
+  inWords,
+  kindOf,
+  missingImages,
+  nearOf,
+  sceneOf,
+  strokesOf,
+} from './scene.js';
 import { showable } from './showable.js';
 import { titleIn, titleKind } from '../../history/title.js';
 import { showUndoNotice } from '../../history/undo_notice.js';
@@ -66,7 +77,7 @@ class BoardHistory extends HistoryPage {
   #isMarking = false;
 
   constructor(options, api, drawing) {
-    const today = document.querySelectorAll('#board, .page-header');
+    const today = document.querySelectorAll('#board, .page-header, #notices');
     super(options, {
       today,
       kindOf: (change) => kindOf(change) ?? hidingKind(change, this.timeline) ?? titleKind(change),
@@ -251,11 +262,21 @@ class BoardHistory extends HistoryPage {
     setTimeout(end, TOAST_MS);
   }
 
-  removeForGood() {
-    const ids = new Set(this.#marks.selected);
+  async removeForGood() {
+    const { texts } = this.options;
+    const { selected } = this.#marks;
+    const copies = copiesOf(selected, this.timeline);
+    const parts = inWords(
+      this.#known.filter(({ id }) => selected.has(id)),
+      texts,
+    );
+    const answer = await this.askToRemove(parts, copies.length > 0);
+    if (!answer) return;
+    const ids = new Set([...selected, ...(answer === 'all' ? copies : [])]);
+    const remark = copiesOf(ids, this.timeline).length > 0 ? texts.imageStays : '';
     // The stroke's format has a deleted element that is on no board.
     const unknown = { id: randomClient(), version: 1, versionNonce: 1, isDeleted: true };
-    return this.remove(ids, (timeline) => strokesOf(ids, timeline), { e: unknown });
+    await this.remove(ids, (timeline) => strokesOf(ids, timeline), { more: { e: unknown }, remark });
   }
 }
 

@@ -1,4 +1,5 @@
 import { getCommonBounds } from '@excalidraw/excalidraw';
+import { isPage } from '../pdf/pages.js';
 
 const CLICK_PX = 5;
 const REACH_PX = 8; // how near a click must be
@@ -160,12 +161,12 @@ export class Marks {
     this.#later();
   }
 
-  /** The smallest shape at a place. */
+  /** The smallest shape at a place. A click beside it must not hit the worksheet below, whose pages take a drag around them. */
   #at([x, y]) {
     const reach = REACH_PX / this.#api.getAppState().zoom.value;
     const isNear = ([x1, y1, x2, y2]) => x >= x1 - reach && y >= y1 - reach && x <= x2 + reach && y <= y2 + reach;
     const sizeOf = ([x1, y1, x2, y2]) => (x2 - x1 + reach) * (y2 - y1 + reach);
-    const near = this.#elements.filter((element) => isNear(boxOf(element)));
+    const near = this.#elements.filter((one) => !(one.locked && isPage(one)) && isNear(boxOf(one)));
     return near.sort((a, b) => sizeOf(boxOf(a)) - sizeOf(boxOf(b)))[0];
   }
 

@@ -3,9 +3,13 @@ import { elementOf, join, readStrokes } from '../../../packages/excalidraw/eleme
 import { showAll } from '../../../packages/excalidraw/references.js';
 import { repairColor } from '../../../packages/excalidraw/properties.js';
 import { placeOf, repair } from '../../../packages/excalidraw/repair.js';
+import { count } from '../../common/mark.js';
+import { cleanTitle } from '../../common/title.js';
+import { isPage } from '../pdf/pages.js';
 import { goneIn } from '../../removal/gone.js';
 
 export const PLAIN = '#ffffff';
+const [QUOTES_MAX, QUOTE_LENGTH_MAX] = [3, 40];
 
 /**
  * The board as strokes describe it.
@@ -157,4 +161,39 @@ export function strokesOf(ids, timeline) {
     const file = stroke.data?.f;
     return ids.has(elementOf(stroke)?.id) || (own.has(file?.id) && !others.has(file.id));
   };
+}
+
+/**
+ * The ids of the other elements that have ever shown an image of these. One file can be the image of several ids.
+ *
+ * @param {Set<string>} ids
+ * @param {import('../../../packages/history/timeline.js').Timeline} timeline
+ * @returns {string[]}
+ */
+export function copiesOf(ids, timeline) {
+  const hashes = imagesAt(timeline, Infinity);
+  const images = timeline.changes.flatMap(({ drawn }) => elementOf(drawn) ?? []).filter(({ fileId }) => fileId);
+  const fileOf = (/** @type {any} */ { fileId }) => hashes.get(fileId) ?? fileId;
+  const files = new Set(images.filter(({ id }) => ids.has(id)).map(fileOf));
+  return [...new Set(images.filter((one) => !ids.has(one.id) && files.has(fileOf(one))).map(({ id }) => id))];
+}
+
+/**
+ * Names elements for a question: counts by kind, and the beginnings of some texts.
+ *
+ * @param {any[]} elements As they are stored.
+ * @param {import('../../common/texts.js').Texts} texts
+ */
+export function inWords(elements, { partPages, partImages, partShapes }) {
+  const quoted = elements.filter(({ type, text }) => type === 'text' && cleanTitle(text)).slice(0, QUOTES_MAX);
+  const kinds = elements
+    .filter((one) => !quoted.includes(one))
+    .map((one) => (isPage(one) ? partPages : one.type === 'image' ? partImages : partShapes));
+  const counted = [partPages, partImages, partShapes].filter((kind) => kinds.includes(kind));
+  const quote = (/** @type {string[]} */ letters) =>
+    `“${letters.slice(0, QUOTE_LENGTH_MAX).join('')}${letters.length > QUOTE_LENGTH_MAX ? '…' : ''}”`;
+  return [
+    ...counted.map((kind) => count(kind, kinds.filter((one) => one === kind).length)),
+    ...quoted.map(({ text }) => quote([...cleanTitle(text)])),
+  ];
 }
