@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "services/yjs/awareness.h"
+#include "services/yjs/awareness_state.h"
 #include "target.h"
 
 namespace {
@@ -14,6 +15,14 @@ using fuzz::expect;
 
 /// The shortest entry has 5 bytes. It is stored in a vector that grows by doubling. A state is copied once.
 constexpr fuzz::Growth kGrowth{sizeof(AwarenessEntry), 4096};
+
+void check_state(const AwarenessEntry& entry) {
+  expect(name_in_state(entry.state).size() <= kAuthorNameBytesMax && asks_for_user(viewer_state(entry, "ann")));
+  if (!asks_for_user(entry.state)) return;
+  const std::string verified = with_verified_user(entry.state, "ann");
+  expect(asks_for_user(verified) && with_verified_user(verified, "ann") == verified);
+  expect(with_verified_user(verified, "bob") == with_verified_user(entry.state, ""));
+}
 
 void check_rules(const AwarenessEntries& entries) {
   Awareness awareness;
@@ -40,8 +49,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (const auto* entries = std::get_if<AwarenessEntries>(&parsed)) {
     const std::string written = write_awareness(*entries);
     expect(std::get<AwarenessEntries>(read_awareness(written)) == *entries);
-    for (const AwarenessEntry& entry : *entries)
+    for (const AwarenessEntry& entry : *entries) {
       expect(from_signal(signal_data(entry)) == entry);
+      check_state(entry);
+    }
     check_rules(*entries);
   }
   if (const auto entry = fuzz::within(kGrowth, size, [text] { return from_signal(text); })) {

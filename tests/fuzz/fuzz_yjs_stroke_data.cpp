@@ -23,8 +23,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     expect((result.outcome == Outcome::update) == !result.strokes.empty());
     if (result.outcome != Outcome::update) continue;
     expect(result.strokes.back() == stroke);
-    const auto again = collector.take(to_stroke_data(result.update, "x").front(), "ws1~5k2m9x1q", stroke, stroke);
-    expect(again.outcome == Outcome::update && again.update == result.update);
+    const auto again = UpdateCollector(SIZE_MAX).take(to_stroke_data(result.update, "x", result.author).front(),
+                                                      "ws1~5k2m9x1q", stroke, stroke);
+    expect(again.outcome == Outcome::update && again.update == result.update && again.author == result.author);
   }
   return 0;
 }

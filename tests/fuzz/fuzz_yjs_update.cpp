@@ -10,6 +10,7 @@
 
 #include "services/yjs/combine.h"
 #include "services/yjs/compact.h"
+#include "services/yjs/contradiction.h"
 #include "services/yjs/derived_deletions.h"
 #include "services/yjs/merge_plan.h"
 #include "services/yjs/outline.h"
@@ -175,6 +176,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   check_compacted(merged);
   const std::vector updates{shared(first_bytes), shared(second_bytes)};
   check_combined(updates, sum, {});
+  expect(find_contradiction(updates[0], {updates[1]}).has_value() ==
+         find_contradiction(updates[1], {updates[0]}).has_value());
+  expect(!find_contradiction(updates[0], {updates[0]}));
   check_combined(updates, sum, {1 + size % 150, 1 + first_size % 7});
   check_derived(updates, regular_outline(combine(updates, {}).front()));
   return 0;

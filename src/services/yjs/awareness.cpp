@@ -317,6 +317,11 @@ bool Awareness::contradicts(const AwarenessEntry& entry) const {
   return entry.clock == found->second.clock && entry.state != found->second.state;
 }
 
+std::string_view Awareness::state_of(YjsClient client) const {
+  const auto found = entries_.find(client);
+  return found == entries_.end() ? std::string_view() : found->second.state;
+}
+
 bool Awareness::is_present(YjsClient client, std::string_view person) const {
   const auto found = entries_.find(client);
   return found != entries_.end() && !found->second.state.empty() && found->second.person == person;

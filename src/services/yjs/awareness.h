@@ -123,6 +123,8 @@ class Awareness {
   bool contradicts(const AwarenessEntry& entry) const;
   /// True if the client's entry has not ended, and is that of this person.
   bool is_present(YjsClient client, std::string_view person) const;
+  /// Empty if the entry is unknown or has ended.
+  std::string_view state_of(YjsClient client) const;
   /// The number of entries that have not ended.
   std::size_t present() const {
     return present_.size();

@@ -33,6 +33,20 @@ ClockSet::Ranges::const_iterator ClockSet::at_or_after(const Id& id) const {
   return before->first.client == id.client && before->second > id.clock ? before : behind;
 }
 
+ClockRanges ClockSet::missing(const ClockRanges& sorted) const {
+  ClockRanges lacking;
+  for (auto [next, end] : sorted) {
+    for (auto known = at_or_after(next); next.clock < end; ++known) {
+      const bool is_inside = known != ranges_.end() && known->first < Id{next.client, end};
+      const Clock until = is_inside ? known->first.clock : end;
+      if (until > next.clock) lacking.push_back({next, until});
+      if (!is_inside) break;
+      next.clock = known->second;
+    }
+  }
+  return lacking;
+}
+
 Clock ClockSet::count(const ClockRange& range) const {
   Clock count = 0;
   for (auto at = at_or_after(range.first); at != ranges_.end() && at->first < Id{range.first.client, range.end}; ++at)

@@ -89,6 +89,8 @@ class ClockSet {
   bool has(const ClockRange& range) const;
   /// How many clocks of `range` the set has.
   Clock count(const ClockRange& range) const;
+  /// The clocks of `sorted` that the set lacks.
+  ClockRanges missing(const ClockRanges& sorted) const;
   /// The first range that ends after `id`: it has `id`, or lies behind it.
   Ranges::const_iterator at_or_after(const Id& id) const;
 

@@ -57,6 +57,7 @@ std::vector<std::string> combine(const std::vector<SharedBytes>& updates, const 
   MergedStructs merged(updates, selection.keeps_deleted);
   PieceWriter writer(size);
   put_structs(merged, selection, writer);
+  if (selection.written != nullptr) return writer.finish(*selection.written);
   if (selection.known == nullptr) return writer.finish(merged.deletions());
   Deletions unknown;
   std::copy_if(merged.deletions().begin(), merged.deletions().end(), std::back_inserter(unknown),

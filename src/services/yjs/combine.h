@@ -26,6 +26,8 @@ struct Selection {
   /// Also the content that Yjs deletes by itself: see derived_deletions.h. `updates` must be the whole document. It has no effect if they
   /// have more than kPartsMax structs
   bool drops_derived = false;
+  SharedDeletions written =
+      nullptr;  ///< the deletions of the result, in place of those that `known` leaves. Null: those
 };
 
 /// The most that a piece has. Only a single value that is larger makes a larger piece.

@@ -7,6 +7,7 @@
 
 #include "access/encoding.h"
 #include "base/json_scanner.h"
+#include "base/json_writer.h"
 
 namespace inkmesh::yjs {
 namespace {
@@ -20,6 +21,7 @@ struct Part {
   std::uint64_t index = 0;
   std::uint64_t count = 0;
   std::string bytes;
+  std::string author;
 };
 
 std::optional<std::string> decode(const JsonSlice& text) {
@@ -43,6 +45,7 @@ bool read_member(std::string_view key, const JsonSlice& value, Part& part) {
     part.name = json_plain(value.text).value_or("");
     return value.kind == JsonKind::string;
   }
+  if (key == R"("by")" && value.kind == JsonKind::string) part.author = json_unescape(value.text).value_or("");
   if (key != R"("b")") return true;  // later releases may add members
   auto bytes = decode(value);
   if (bytes) part.bytes = std::move(*bytes);
@@ -65,19 +68,22 @@ std::optional<Part> read_part(std::string_view data) {
 
 constexpr std::string_view kBeforeName = R"({"u":")";
 
-std::string part_data(std::string_view name, std::size_t index, std::size_t count, std::string_view bytes) {
+std::string part_data(std::string_view name, std::size_t index, std::size_t count, std::string_view bytes,
+                      std::string_view author) {
   std::string data(kBeforeName);
   data.append(name).append(R"(","i":)").append(std::to_string(index));
   data.append(R"(,"n":)").append(std::to_string(count)).append(R"(,"b":")");
   access::append_base64(data, bytes);
-  data += R"("})";
+  data += '"';
+  if (!author.empty() && index + 1 == count) append_json_string(data.append(R"(,"by":)"), author);
+  data += '}';
   return data;
 }
 
 }  // namespace
 
-std::vector<std::string> to_stroke_data(std::string_view update, std::string_view name) {
-  if (update.size() <= kStrokeUpdateBytes) {
+std::vector<std::string> to_stroke_data(std::string_view update, std::string_view name, std::string_view author) {
+  if (update.size() <= kStrokeUpdateBytes && author.empty()) {
     std::string data = "\"";
     access::append_base64(data, update);
     data += '"';
@@ -87,7 +93,7 @@ std::vector<std::string> to_stroke_data(std::string_view update, std::string_vie
   std::vector<std::string> strokes;
   strokes.reserve(count);
   for (std::size_t i = 0; i < count; ++i)
-    strokes.push_back(part_data(name, i, count, update.substr(i * kStrokeUpdateBytes, kStrokeUpdateBytes)));
+    strokes.push_back(part_data(name, i, count, update.substr(i * kStrokeUpdateBytes, kStrokeUpdateBytes), author));
   return strokes;
 }
 
@@ -131,7 +137,7 @@ UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string
   parts.state.strokes.push_back(stroke);
   parts.state.since_ms = now_ms;
   if (parts.state.strokes.size() < parts.count) return {Outcome::part};
-  Result whole{Outcome::update, std::move(parts.bytes), std::move(parts.state.strokes)};
+  Result whole{Outcome::update, std::move(parts.bytes), std::move(parts.state.strokes), std::move(part->author)};
   drop(found);
   return whole;
 }

@@ -3,6 +3,8 @@
 //
 //     {"u":"5k2m9x1q","i":0,"n":112,"b":"…"}         part 0 of the 112 parts of the update 5k2m9x1q
 //
+// The last part may have the name of the edit's author in "by". A small update with a name is written as part 0 of 1.
+//
 // One node publishes all parts in order, so they have one origin, and every reader gets them in order.
 #pragma once
 
@@ -20,8 +22,8 @@ namespace inkmesh::yjs {
 constexpr std::size_t kStrokeUpdateBytes = 45'000;
 
 /// The data of each stroke, in order. `name`: names the update among all of the document; 1 to 64 of `A-Z a-z 0-9 _ -`.
-/// An update that needs one stroke does not use it.
-std::vector<std::string> to_stroke_data(std::string_view update, std::string_view name);
+/// An update that needs one stroke does not use it, unless it has an `author`, of up to kAuthorNameBytesMax.
+std::vector<std::string> to_stroke_data(std::string_view update, std::string_view name, std::string_view author = {});
 
 /// True for the data of a part of an update whose name begins so.
 bool is_part_named(std::string_view data, std::string_view prefix);
@@ -39,6 +41,7 @@ class UpdateCollector {
     Outcome outcome = Outcome::useless;
     std::string update = {};                  ///< not checked: outline_of() does that
     std::vector<std::uint64_t> strokes = {};  ///< with `update`: the numbers of its strokes, in order
+    std::string author = {};                  ///< with `update`: see to_stroke_data()
   };
   /// Parts without the last one. A node that publishes may have stopped: after an hour, merges remove their strokes.
   struct Unfinished {
