@@ -291,10 +291,10 @@ void Core::Parts::on(const Unsubscribe& event) {
 void Core::Parts::on_deletion(const Stroke& deletion, bool is_stored) {
   for (ChannelLog* const log : deletions.learn(deletion, is_stored))
     forget_deleted(*log, {deletion.origin, deletion.seq});
-  ChannelLog* const drawing = deletions.learn_freeze(deletion);
-  if (drawing == nullptr) return;
-  for (const ConnId conn : fan_out.next_subscribers(*drawing, 0, SIZE_MAX))
-    turn.emit(SendFrozen{conn, drawing->name, drawing->frozen()});
+  for (ChannelLog* const log : deletions.learn_freeze(deletion)) {
+    for (const ConnId conn : fan_out.next_subscribers(*log, 0, SIZE_MAX))
+      turn.emit(SendFrozen{conn, log->name, log->frozen()});
+  }
 }
 
 void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion) {

@@ -18,11 +18,16 @@ inline const KeepRule* keep_rule_for(const std::vector<KeepRule>& keep, std::str
   return rule == keep.end() || drawing == kDeletionsChannel ? nullptr : &*rule;
 }
 
-/// For how long removed strokes of the channel can be read. Documents, files and the deletions have no history.
+/// Files and the deletions have none.
+inline bool keeps_history(std::string_view channel) {
+  return !is_file(channel) && channel != kDeletionsChannel;
+}
+
+/// For how long removed strokes of the channel can be read. A document has the rule of its drawing.
 inline std::uint64_t history_minutes(const std::vector<KeepRule>& keep, const Channel& channel) {
   constexpr std::uint64_t day_minutes = 1440;
-  if (drawing_of(channel) != channel || channel == kDeletionsChannel) return 0;
-  const KeepRule* const rule = keep_rule_for(keep, channel);
+  if (!keeps_history(channel)) return 0;
+  const KeepRule* const rule = keep_rule_for(keep, drawing_of(channel));
   return day_minutes * (rule == nullptr ? kHistoryDays : rule->history_days);
 }
 

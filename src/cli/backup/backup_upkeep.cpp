@@ -107,9 +107,11 @@ void BackupUpkeep::review(const std::vector<Channel>& channels) {
   if (!reviewed.items.empty()) require_done(std::get<PutToRestDone>(store_.ask(reviewed)).done);
 }
 
-/// Documents, files and the deletions have no history.
+/// Only the strokes of drawings expire by their age.
 KeepRule BackupUpkeep::rule_of(const Channel& channel) const {
-  if (!valid_client_channel(channel)) return {channel, 0, 0, 0, 0};
+  if (!valid_client_channel(channel))
+    return {channel, 0, 0, 0,
+            static_cast<std::uint32_t>(core::history_minutes(cluster_.keep, channel) / kMinutesPerDay)};
   const KeepRule* const rule = core::keep_rule_for(cluster_.keep, channel);
   return rule == nullptr ? KeepRule() : *rule;
 }

@@ -9,6 +9,7 @@
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/text_versions.h"
 
 namespace inkmesh::core {
 namespace {

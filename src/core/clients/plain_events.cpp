@@ -4,6 +4,7 @@
 
 #include "core/clients/fan_out.h"
 #include "model/removal_marks.h"
+#include "model/text_versions.h"
 
 namespace inkmesh::core {
 namespace {

@@ -71,6 +71,12 @@ Refusal frozen_drawing() {
   return refusal;
 }
 
+/// For the log.
+std::string removed_thing(const Channel& channel) {
+  if (is_document(channel)) return "the history of the document " + Channel(drawing_of(channel));
+  return (is_file(channel) ? "the file " : "strokes of ") + channel;
+}
+
 Refusal unknown_op(const Channel& channel) {
   Refusal refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
   if (has_room_prefix(channel)) {
@@ -98,9 +104,7 @@ void Publisher::publish(ChannelLog& log, Publish&& publish) {
   const RangeSet finished = publish.finished;
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
-    if (!caller.empty())
-      turn_.log(Severity::info,
-                caller + " permanently removes " + (is_file(log.name) ? "the file " : "strokes of ") + log.name);
+    if (!caller.empty()) turn_.log(Severity::info, caller + " permanently removes " + removed_thing(log.name));
     if (!finished.empty()) add_finished(log, finished, *stroke);
     const StrokePtr numbered = append(log, std::move(*stroke));
     acks_.add(log, numbered->origin, {numbered->seq, asker, numbered->ts});

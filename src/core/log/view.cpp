@@ -3,12 +3,11 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "base/reserved_names.h"
-#include "base/text.h"
 #include "core/cluster/timing.h"
 #include "core/log/channel.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/text_versions.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::core {
@@ -43,11 +42,6 @@ std::shared_ptr<const RangeSet> without_hash(const std::shared_ptr<const RangeSe
 
 // ---- readers --------------------------------------------------------------------------------------------------------
 
-bool is_text_version(const Stroke& entry) {
-  return has_room_prefix(entry.channel) &&
-         (starts_with(entry.data, R"({"version":{"delta":)") || starts_with(entry.data, R"({"versionPart":)"));
-}
-
 StrokePtr View::for_reader(const StrokePtr& entry, bool may_see_removed, const ViewSnapshot* at) const {
   const Stroke& stroke = *entry;
   const auto is_in = [&stroke](const RangeSet& set) { return !set.empty() && set.has(stroke.origin, stroke.seq); };
@@ -75,7 +69,7 @@ ViewSnapshot View::snapshot(const ChannelLog& log) const {
 void View::on_loaded(const ChannelLog& log, const RangeSet& forgotten) {
   loaded_removal_ts_ = log.last_removal_ts();
   search.has_versions = loaded_removal_ts_ != 0;
-  if (search.has_versions && !is_document(log.name)) permanent.add_stored(log, forgotten);
+  if (search.has_versions) permanent.add_stored(log, forgotten);
   permanent.lacks_finished = permanent.has_expunged;
 }
 

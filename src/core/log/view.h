@@ -59,9 +59,6 @@ struct KnownVersions {
   bool is_reading = false;  ///< or queued
 };
 
-/// The text page keeps a text's history as strokes that are not removed yet, but have deleted text (web/pages/text/versions/text_versions.js).
-bool is_text_version(const Stroke& entry);
-
 class View {
  public:
   bool has_no_history = false;  ///< no reader gets removed strokes

@@ -21,12 +21,13 @@
 #include "core/log/basics.h"
 #include "core/log/witnessed_time.h"
 #include "inkmesh/survey.h"
+#include "model/keep_rules.h"
 
 namespace inkmesh::core {
 
 /// False if the channel cannot have a history. `has_removals`: see StoredHead.
 inline bool may_have_history(const Channel& channel, bool has_removals) {
-  return has_removals && valid_client_channel(channel);
+  return has_removals && keeps_history(channel);
 }
 
 class HistoryHandoff : Basics {

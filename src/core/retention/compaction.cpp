@@ -120,11 +120,11 @@ bool Compaction::needs_looks(const Channel& channel, bool has_removals) const {
 void Compaction::on_woken(ChannelLog& log, bool is_changed) {
   if (is_changed) plan_first_looks(log, mix(log.hash) % (after_ms_ + 1));
   review(log);
-  if (log.last_removal_ts() == 0 || is_document(log.name)) return;
+  if (log.last_removal_ts() == 0) return;
   // A channel is evicted as unchanged only after its compaction. A new index calls it unchanged, too, unless a person has removed
   // strokes permanently.
   const bool is_in_first_pass = note_ms_ != UINT64_MAX;
-  if (is_in_first_pass) log.suspect_view();
+  if (is_in_first_pass && !is_document(log.name)) log.suspect_view();
   if (log.view.has_no_history && (is_changed || is_in_first_pass)) plan_soon(log);
   if (!is_changed) return;
   if (log.view.permanent.has_expunged) expunged_.emplace_back(&log);
@@ -237,7 +237,7 @@ void Compaction::on_committed(const ChannelLogs::Batch& strokes, const std::vect
     if (stroke.removes != nullptr) {
       log.removed_recently += strokes_named(log, *stroke.removes);
       const bool many = log.removed_recently >= std::max(kManyRemoved, log.committed_strokes() / kLargePart);
-      // Nodes merge the strokes of a document, and nobody looks for the old ones.
+      // Each node that opens a document reads its whole log.
       const bool soon = many || !log.view.duplicates.empty() || log.view.has_no_history || is_document(log.name);
       plan(log, soon ? soon_ms(log) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);

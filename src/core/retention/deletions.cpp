@@ -102,15 +102,15 @@ std::vector<ChannelLog*> Deletions::learn(const Stroke& deletion, bool is_stored
   return deleted;
 }
 
-ChannelLog* Deletions::learn_freeze(const Stroke& stroke) {
+std::vector<ChannelLog*> Deletions::learn_freeze(const Stroke& stroke) {
   const std::optional<std::uint64_t> hash = hash_in_freeze_client(stroke.client);
-  if (!hash) return nullptr;
+  if (!hash) return {};
   logs_.note_deletion(*hash);
-  ChannelLog* changed = nullptr;
+  std::vector<ChannelLog*> changed;
   logs_.for_each({*hash, *hash}, [&](ChannelLog& log) {
     if (stroke.op <= log.freeze_op || freeze_client(DeletedChannels::name_of(log.name)) != stroke.client) return;
     const bool was_frozen = is_frozen_by(std::exchange(log.freeze_op, stroke.op));
-    if (was_frozen != log.frozen() && log.is_known() && drawing_of(log.name) == log.name) changed = &log;
+    if (was_frozen != log.frozen() && log.is_known() && !is_file(log.name)) changed.push_back(&log);
   });
   return changed;
 }

@@ -52,8 +52,8 @@ class Deletions : Basics {
   /// Returns the channels in memory that the stroke deletes: the caller lets all parts forget them. Cold ones are loaded.
   /// `is_stored`: false if the store has refused the stroke.
   std::vector<ChannelLog*> learn(const Stroke& deletion, bool is_stored);
-  /// Returns the drawing that the stroke freezes or unfreezes, if that is loaded. Null: no subscriber needs to be told.
-  ChannelLog* learn_freeze(const Stroke& stroke);
+  /// Returns the drawing that the stroke freezes or unfreezes, and its document, as far as they are loaded.
+  std::vector<ChannelLog*> learn_freeze(const Stroke& stroke);
   /// The store has to erase the deleted channel.
   void erase_later(ChannelLog& log);
   /// `stored`: see ChannelsListed::deletions.
