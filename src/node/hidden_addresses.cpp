@@ -20,15 +20,15 @@ bool is_mail_address(const std::string& user) {
 /// Strokes, users and lists are shared with the core, so changed ones are copies.
 struct AddressHider {
   void operator()(DeliverStrokes& deliver) const {
-    hide(deliver.strokes);
+    // Clients get the edits of open documents without their authors.
+    if (!deliver.strokes.empty() && !is_document(deliver.strokes.front()->channel)) hide(deliver.strokes);
   }
   void operator()(HistoryPage& page) const {
     hide(page.strokes);
   }
   void operator()(DeliverSignals& deliver) const {
-    for (Signal& signal : deliver.signals) {
-      if (is_mail_address(signal.user)) signal.user = access::public_id_of(signal.user);
-    }
+    for (Signal& signal : deliver.signals)
+      signal.user = without_address(signal.user);
   }
   void operator()(SendPresence& presence) const {
     std::vector<Present> clients = *presence.clients;
@@ -44,8 +44,8 @@ struct AddressHider {
 
   static void hide(Strokes& strokes) {
     for (StrokePtr& stroke : strokes) {
-      // Clients get only the content of files and documents, without authors.
-      if (!is_mail_address(stroke->user) || !valid_client_channel(stroke->channel) ||
+      // Clients get only the content of files, without authors.
+      if (!is_mail_address(stroke->user) || is_file(stroke->channel) || stroke->channel == kDeletionsChannel ||
           starts_with(stroke->channel, board::kListPrefix))
         continue;
       auto copy = std::make_shared<Stroke>(*stroke);
@@ -64,6 +64,14 @@ struct AddressHider {
 };
 
 }  // namespace
+
+bool hides_addresses(const ClusterConfig& config) {
+  return config.auth && config.auth->sign_in && !config.auth->sign_in->user_header.empty();
+}
+
+std::string without_address(const std::string& user) {
+  return is_mail_address(user) ? access::public_id_of(user) : user;
+}
 
 void hide_addresses(Effects& effects) {
   for (Effect& effect : effects)

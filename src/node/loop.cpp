@@ -149,8 +149,7 @@ void Loop::turn() {
 
   parts_.core.end_turn(now_, effects_);
   audience_max_ = 0;
-  if (const auto& auth = parts_.config.auth; auth && auth->sign_in && !auth->sign_in->user_header.empty())
-    hide_addresses(effects_);
+  if (hides_addresses(parts_.config)) hide_addresses(effects_);
   apply_effects(effects_, effect_buffers_, *this);
   // After the effects, which may have the last of the revocations that this node has missed.
   if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())

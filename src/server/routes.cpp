@@ -48,7 +48,7 @@ std::optional<HttpResponse> read_address(const Route& route, HttpRequest& reques
   };
   address.rest = match(route.pattern, path, decode).value_or("");
   if (!is_valid) return http_error(ErrorCode::bad_channel, "the channel is not valid percent-encoding");
-  return route.right.kind == RouteRight::Kind::on_room ? route.right.find_room(request, address) : std::nullopt;
+  return route.right.find_room != nullptr ? route.right.find_room(request, address) : std::nullopt;
 }
 
 /// Returns the refusal of a caller who lacks the route's right.

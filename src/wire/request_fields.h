@@ -129,6 +129,7 @@ inline constexpr RequestFields kGiveUp      {query, "nodes"};
 inline constexpr RequestFields kChanges     {query, "cursor prefix limit"};
 inline constexpr RequestFields kChannels    {query, "prefix after limit order"};
 inline constexpr RequestFields kDocuments   {query, "prefix after limit"};
+inline constexpr RequestFields kVersions    {query, "at before recorded"};
 inline constexpr RequestFields kFiles       {query, "after limit"};
 inline constexpr RequestFields kConnections {query, "channel room user"};
 inline constexpr RequestFields kRevocation  {json,  "sub jti before until"};

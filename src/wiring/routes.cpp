@@ -8,6 +8,7 @@
 #include "node/http/report_routes.h"
 #include "server/server.h"
 #include "services/files/file_routes.h"
+#include "services/histories/history_routes.h"
 #include "services/listings/listing_routes.h"
 #include "services/rooms/room_routes.h"
 #include "services/shapes/shape_routes.h"
@@ -46,8 +47,8 @@ const server::Routes& routes() {
       {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, kEvents,     read_events, kOpensClient},
       {"POST",   "/channels/{channel}/signals",               on_channel(write), header,          kRequestBody, kSignalBody, read_signal},
       {"DELETE", "/channels/{channel}",                       on_channel(admin), header,          kRequestBody, kNothing,    read_deletion},
-      {"POST",   "/channels/{channel}/freeze",     on_channel(admin, "freeze"),   header,          kRequestBody, kNothing,    read_freeze},
-      {"POST",   "/channels/{channel}/unfreeze",   on_channel(admin, "unfreeze"), header,          kRequestBody, kNothing,    read_unfreeze},
+      {"POST",   "/channels/{channel}/freeze",   on_channel_or_room(admin, "freeze"),   header, kRequestBody, kNothing,    read_freeze},
+      {"POST",   "/channels/{channel}/unfreeze", on_channel_or_room(admin, "unfreeze"), header, kRequestBody, kNothing,    read_unfreeze},
       {"GET",    "/welcome",                                  kAnyone,           header,          kRequestBody, kWelcome,    ServerAnswer::welcome, kOpensClient},
       {"GET",    "/ws",                                       kAnyone,           protocol,        kRequestBody, kNothing,    &kJsonEndpoint},
 
@@ -82,6 +83,10 @@ const server::Routes& routes() {
       {"DELETE", "/documents/*", on_room(admin), header,   kDocumentBody, kNothing,  read_deletion,       kHasVersions},
       {"GET",    "/yjs/*",       kAnyone,        protocol, kRequestBody,  kAnything, &kYjsEndpoint},
       {"GET",    "/yjs",         kAnyone,        protocol, kRequestBody,  kAnything, &kHocuspocusEndpoint},
+
+      // services/histories
+      {"GET",    "/document-history/*", on_room(write, "read the history of"),  header, kRequestBody, kVersions, read_document_history, kLoadsDocument},
+      {"DELETE", "/document-history/*", on_room(admin, "erase the history of"), header, kRequestBody, kNothing,  read_history_erasure,  kLoadsDocument},
 
       // services/listings
       {"GET",  "/changes",     kListing, header, kRequestBody, kChanges,     read_changes},

@@ -6,6 +6,7 @@
 #include "node/service.h"
 #include "services/backups/backup_service.h"
 #include "services/files/file_service.h"
+#include "services/histories/history_service.h"
 #include "services/listings/listing_service.h"
 #include "services/pages/embedded_files.h"
 #include "services/public_address/public_address_service.h"
@@ -34,6 +35,7 @@ node::Services all_services(node::Host& host) {
   add<node::CodeService>(services, host);
   add<node::ShapeService>(services, host);
   const auto& rooms = add<node::RoomService>(services, host);  // early, because it takes the most
+  add<node::HistoryService>(services, host);
   add<node::FileService>(services, host);
   add<node::RevocationService>(services, host);
   // Before the listings, which take all other messages of peers.

@@ -17,6 +17,12 @@ HttpResponse json_response(int status, std::string body) {
   return response;
 }
 
+HttpResponse refusal_response(int status, ErrorCode code, ProblemCode problem, std::string message) {
+  SendError error{0, std::nullopt, code, std::move(message)};
+  error.problem = problem;
+  return json_response(status, wire::encode(error));
+}
+
 HttpResponse response_to(const SendDeleted& deleted) {
   JsonWriter json;
   return json_response(

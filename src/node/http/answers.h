@@ -13,6 +13,9 @@ using HttpAnswer = std::variant<SendAck, SendDeleted, SendFrozen, SendError, His
 
 server::HttpResponse json_response(int status, std::string body);
 
+/// An error with the field `problem`.
+server::HttpResponse refusal_response(int status, ErrorCode code, ProblemCode problem, std::string message);
+
 server::HttpResponse response_to(const SendAck& ack);
 server::HttpResponse response_to(const SendDeleted& deleted);
 server::HttpResponse response_to(const SendFrozen& frozen);

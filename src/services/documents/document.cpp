@@ -24,13 +24,6 @@ constexpr MonotonicMs kFinishMs = 60'000;
 /// About the memory of an open document without its content.
 constexpr std::size_t kOpenBytes = 3'000;
 
-/// Several nodes take edits and merge at the same time, so a document can get larger than its limit. Up to this size it is opened. A
-/// limit that has been lowered locks nobody out.
-std::size_t opened_bytes_max(const LimitSettings& limits) {
-  return 2 *
-         (std::size_t{std::max(limits.document_bytes, LimitSettings().document_bytes)} + limits.document_message_bytes);
-}
-
 }  // namespace
 
 Document::Document(DocumentContext& context, DocumentClients& clients, AwarenessQueue& awareness, ConnId conn,
@@ -162,6 +155,10 @@ Rejection Document::full(std::string reason) {
 }
 
 // ---- the core -------------------------------------------------------------------------------------------------------
+
+void Document::set_frozen(bool is_frozen) {
+  if (std::exchange(is_frozen_, is_frozen) != is_frozen) wake();
+}
 
 void Document::on_live(const SendLive& live) {
   is_loaded_ = was_loaded_ = true;

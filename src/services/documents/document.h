@@ -93,9 +93,20 @@ class Document {
   bool is_loaded() const {
     return is_loaded_;
   }
-  /// The same, and these strokes are among them.
+  /// False until the first load has ended. Then the summary tells what is new.
+  bool was_loaded() const {
+    return was_loaded_;
+  }
+  /// is_loaded(), and these strokes are among them.
   bool has(const Cursor& strokes) const {
     return is_loaded_ && seen_.covers(strokes);
+  }
+  /// No other node had more when it was loaded, or has more now.
+  bool is_complete() const {
+    return is_complete_;
+  }
+  bool is_frozen() const {
+    return is_frozen_;
   }
   /// The strokes that somebody who asks now must get.
   Cursor due_strokes() const {
@@ -127,6 +138,7 @@ class Document {
 
   // ---- the core -----------------------------------------------------------------------------------------------------
 
+  void set_frozen(bool is_frozen);
   void on_live(const SendLive& live);
   /// `author`: the person of this node who has sent it; 0: none.
   void on_stroke(const StrokePtr& stroke, PersonId author);
@@ -183,8 +195,9 @@ class Document {
   CountedBytes memory_;
   Cursor seen_;  ///< all strokes that came, also removals and gaps
   bool is_loaded_ = false;
-  bool was_loaded_ = false;   ///< from then on, people get each edit
-  bool is_complete_ = false;  ///< no other node had more when it was loaded
+  bool was_loaded_ = false;  ///< from then on, people get each edit
+  bool is_complete_ = false;
+  bool is_frozen_ = false;
   bool is_edited_ = false;
   bool was_too_large_ = false;
   RequestId subscribe_id_ = 0;

@@ -5,6 +5,7 @@
 #include <set>
 #include <variant>
 
+#include "model/removal_marks.h"
 #include "services/yjs/merge_plan.h"
 
 namespace inkmesh::node {
@@ -165,6 +166,15 @@ RangeSet DocumentContent::removal_of(const Mergeable& input, const Merged& merge
     if (now_ms >= std::max(update.since_ms, away_ms) + kUnfinishedMs) add(update.strokes);
   }
   return RangeSet(std::move(entries));
+}
+
+RangeSet DocumentContent::strokes() const {
+  RangeSet all = core::of_kind(removed_, core::KeyKind::origin);
+  for (const Stored& stored : stored_) {
+    for (const std::uint64_t number : stored.strokes)
+      all.add(origins_[number >> kSeqBits], {number & kSeqMax, number & kSeqMax});
+  }
+  return all;
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------------------

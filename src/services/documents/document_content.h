@@ -16,6 +16,7 @@
 #include "inkmesh/types.h"
 #include "services/documents/document_merge.h"
 #include "services/yjs/clocks.h"
+#include "services/yjs/combine.h"
 #include "services/yjs/outline.h"
 #include "services/yjs/stroke_data.h"
 #include "services/yjs/summary.h"
@@ -25,6 +26,8 @@ namespace inkmesh::node {
 
 /// The begin of the name of a merge that has several strokes.
 constexpr const char* kMergePrefix = "merge-";
+/// The largest update that is stored in one piece. Merges can work with it.
+constexpr yjs::PieceSize kStoredPiece{std::size_t{16} << 20, yjs::kPartsMax / 2};
 
 class DocumentContent {
  public:
@@ -124,6 +127,9 @@ class DocumentContent {
   /// The strokes that a merge replaces, as a removal. Also parts of updates that were never finished. `away_ms`: when a node was away
   /// last. It may have the other parts.
   RangeSet removal_of(const Mergeable& input, const Merged& merged, MonotonicMs now_ms, MonotonicMs away_ms) const;
+
+  /// The strokes of all updates, and those that they have replaced. Without updates of which parts are missing.
+  RangeSet strokes() const;
 
   // ---- memory -------------------------------------------------------------------------------------------------------
 

@@ -1,6 +1,5 @@
 #include "services/documents/document_context.h"
 
-#include <algorithm>
 #include <functional>
 
 namespace inkmesh::node {
@@ -18,10 +17,7 @@ DocumentContext::DocumentContext(ClientName its_name, VisibleStrokes its_visible
       random(static_cast<std::minstd_rand::result_type>(std::hash<std::string>()(name))) {}
 
 DocumentRule DocumentContext::rule_for(std::string_view room) const {
-  const std::vector<DocumentRule>& rules = settings.rules;
-  const auto found =
-      std::find_if(rules.begin(), rules.end(), [room](const DocumentRule& rule) { return matches(rule.rooms, room); });
-  return found == rules.end() ? DocumentRule() : *found;
+  return rule_of_room(settings.rules, room);
 }
 
 bool DocumentContext::may_be_behind() const {

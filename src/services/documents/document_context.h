@@ -62,6 +62,7 @@ struct DocumentContext {
   std::minstd_rand random;
   DroppedMessages dropped;
   std::uint64_t merges = 0;
+  std::size_t held_edits = 0;  ///< see HeldEdits
 
   std::uint64_t documents_bytes = 0;  ///< see CountedBytes
   HeldPool for_messages;              ///< long ones, in both directions

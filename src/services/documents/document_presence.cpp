@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "access/encoding.h"
+#include "services/yjs/awareness_state.h"
 
 namespace inkmesh::node {
 namespace {
@@ -43,6 +44,14 @@ std::optional<std::string> stateless_in(std::string_view data) {
 void Seat::overhear(const yjs::AwarenessEntries& entries, const DocumentPresence* presence) {
   const yjs::Awareness nobody;
   (presence == nullptr ? nobody : presence->awareness_).overhear(sender_, entries);
+}
+
+bool Seat::notice_request_for_user(const yjs::AwarenessEntries& entries) {
+  const auto asks = [this](const yjs::AwarenessEntry& entry) {
+    return (!sender_.own || sender_.own->client == entry.client) && yjs::asks_for_user(entry.state);
+  };
+  if (asks_for_user_) return false;
+  return asks_for_user_ = std::any_of(entries.begin(), entries.end(), asks);
 }
 
 AwarenessQueue::AwarenessQueue(DocumentContext& context) : context_(context) {}
@@ -137,7 +146,41 @@ void DocumentPresence::warn(Seat& seat, std::string reason) {
   if (!std::exchange(seat.is_warned_, true)) clients_.send(seat.to_, told::AwarenessDropped{std::move(reason)});
 }
 
-bool DocumentPresence::take(Seat& seat, const AwarenessChange& change) {
+std::string DocumentPresence::name_of(const Seat& seat) const {
+  const std::optional<yjs::YjsClient> own = seat.sender_.own_client();
+  return own && awareness_.is_present(*own, seat.sender_.name) ? yjs::name_in_state(awareness_.state_of(*own)) : "";
+}
+
+void DocumentPresence::show_viewer(Seat& seat, const yjs::AwarenessEntries& entries, const std::string& user) {
+  const auto own = std::find_if(entries.begin(), entries.end(), [&seat](const yjs::AwarenessEntry& entry) {
+    return entry.client == seat.sender_.own_client();
+  });
+  if (own == entries.end()) return;
+  if (!yjs::asks_for_user(own->state)) return seat.viewer_ ? hide(seat) : void();
+  // The entry has a client of its own, so that a viewer can never replace somebody's state.
+  if (!seat.viewer_) seat.viewer_ = yjs::Awareness::Sender{seat.sender_.name};
+  const auto last = seat.viewer_->own.value_or(yjs::Awareness::Claim{context_.random()});
+  const yjs::AwarenessEntry entry{last.client, last.clock + 1,
+                                  yjs::viewer_state(*own, context_.settings.shown_user(user))};
+  signal(awareness_.take(*seat.viewer_, {entry}, context_.now_ms).news);
+  plan();
+}
+
+void DocumentPresence::verify_users(AwarenessChange& change, const std::string& user) const {
+  for (yjs::AwarenessEntry& entry : change.entries) {
+    // Clients send back the states of others, which have been verified.
+    if (entry.state != awareness_.state_of(entry.client) && yjs::asks_for_user(entry.state))
+      entry.state = yjs::with_verified_user(entry.state, context_.settings.shown_user(user));
+  }
+  const auto too_long = std::remove_if(change.entries.begin(), change.entries.end(), [](const auto& entry) {
+    return entry.state.size() > yjs::kAwarenessStateBytes;
+  });
+  change.left_out += static_cast<std::size_t>(change.entries.end() - too_long);
+  change.entries.erase(too_long, change.entries.end());
+}
+
+bool DocumentPresence::take(Seat& seat, AwarenessChange&& change, const std::string& user) {
+  verify_users(change, user);
   yjs::Awareness::Changes changes = awareness_.take(seat.sender_, change.entries, context_.now_ms);
   if (change.entries.empty() && change.left_out == 0) changes.news = awareness_.disclaim(seat.sender_, context_.now_ms);
   context_.dropped.awareness += change.left_out;
@@ -165,7 +208,8 @@ void DocumentPresence::apply(const Seat& seat, const yjs::Awareness::Changes& ch
   if (!changes.news.empty()) plan();
 }
 
-void DocumentPresence::hide(const Seat& seat) {
+void DocumentPresence::hide(Seat& seat) {
+  seat.viewer_.reset();
   signal(awareness_.left(seat.sender_.name, context_.now_ms));
   plan();
 }
@@ -176,6 +220,7 @@ void DocumentPresence::leave(Seat& seat, bool may_return) {
     queue_.untold_.leave(seat);
   }
   if (!may_return) return hide(seat);
+  seat.viewer_.reset();
   lost_.emplace_back(context_.now_ms + kComeBackMs, seat.sender_.name);
   plan();
 }
@@ -195,6 +240,7 @@ void DocumentPresence::renew_own() {
   renew_ms_ = kNoDeadline;
   renewed_ms_ = context_.now_ms;
   for (Seat* const seat : seats_) {
+    if (seat->viewer_) signal(awareness_.renew(*seat->viewer_, context_.now_ms).news);
     if (!seat->sender_.may_send_old && clients_.has_room(seat->to_))
       apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
   }

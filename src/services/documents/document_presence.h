@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,6 +40,15 @@ class Seat : public FairQueue::Member {
   bool has_returned() const {
     return has_returned_;
   }
+  /// See yjs::asks_for_user().
+  bool asks_for_user() const {
+    return asks_for_user_;
+  }
+  /// True if the entries change asks_for_user().
+  bool notice_request_for_user(const yjs::AwarenessEntries& entries);
+  bool is_shown_as_viewer() const {
+    return viewer_.has_value();
+  }
   /// Entries that are not passed on. They tell which one to ask for later. `presence`: null outside a document.
   void overhear(const yjs::AwarenessEntries& entries, const DocumentPresence* presence);
 
@@ -48,6 +58,8 @@ class Seat : public FairQueue::Member {
 
   Addressee& to_;
   yjs::Awareness::Sender sender_;
+  std::optional<yjs::Awareness::Sender> viewer_;  ///< of the entry that the node shows in place of a viewer's own
+  bool asks_for_user_ = false;
   DocumentPresence* presence_ = nullptr;  ///< null: it is told nothing
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
@@ -101,13 +113,17 @@ class DocumentPresence {
   /// The same if take() has returned false since the last call.
   void ask_if_doubtful(Seat& seat);
 
-  /// False: the client's own entry may be an old one from its queue.
-  bool take(Seat& seat, const AwarenessChange& change);
+  /// `user`: of the person's token. False: the client's own entry may be an old one from its queue.
+  bool take(Seat& seat, AwarenessChange&& change, const std::string& user);
+  /// Shows the name of a person who may not be present, if her own entry is among these and asks for it. See yjs::viewer_state().
+  void show_viewer(Seat& seat, const yjs::AwarenessEntries& entries, const std::string& user);
+  /// See yjs::name_in_state().
+  std::string name_of(const Seat& seat) const;
   /// Sends the text to all Hocuspocus clients in the room.
   void broadcast(const std::string& text);
 
   /// The person's entries end now.
-  void hide(const Seat& seat);
+  void hide(Seat& seat);
   /// The person is told no more. `may_return`: its connection was lost, so its entries stay for some seconds.
   void leave(Seat& seat, bool may_return);
 
@@ -132,6 +148,7 @@ class DocumentPresence {
   /// These return the bytes that they have sent.
   std::size_t tell(Seat& seat);
   std::size_t send(Seat& seat, yjs::AwarenessEntries entries);
+  void verify_users(AwarenessChange& change, const std::string& user) const;
   void apply(const Seat& seat, const yjs::Awareness::Changes& changes);
   void warn(Seat& seat, std::string reason);
   void take_signal(const Signal& signal);

@@ -1,10 +1,14 @@
 // The settings of a node's documents.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <string>
+#include <string_view>
 #include <vector>
 
+#include "inkmesh/access.h"
 #include "inkmesh/config.h"
 #include "inkmesh/cursor.h"
 #include "inkmesh/types.h"
@@ -15,7 +19,23 @@ namespace inkmesh::node {
 struct DocumentSettings {
   LimitSettings limits;
   std::vector<DocumentRule> rules = {};
+  /// A user's id as other clients may see it.
+  std::string (*shown_user)(const std::string&) = [](const std::string& user) { return user; };
 };
+
+/// The first rule that matches, or the defaults.
+inline DocumentRule rule_of_room(const std::vector<DocumentRule>& rules, std::string_view room) {
+  const auto rule =
+      std::find_if(rules.begin(), rules.end(), [room](const DocumentRule& one) { return matches(one.rooms, room); });
+  return rule == rules.end() ? DocumentRule() : *rule;
+}
+
+/// Several nodes take edits and merge at the same time, so a document can get larger than its limit. Up to this size it is opened. A
+/// limit that has been lowered locks nobody out.
+inline std::size_t opened_bytes_max(const LimitSettings& limits) {
+  return 2 *
+         (std::size_t{std::max(limits.document_bytes, LimitSettings().document_bytes)} + limits.document_message_bytes);
+}
 
 /// Core::visible().
 using VisibleStrokes = std::function<Cursor(const Channel&)>;

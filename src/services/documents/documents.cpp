@@ -153,6 +153,12 @@ class Documents::Parts {
     if (Person* const author = outcome ? find(outcome->author) : nullptr) author->take(*outcome);
   }
 
+  static void handle(Document& document, const SendSubscribed& subscribed) {
+    document.set_frozen(subscribed.frozen);
+  }
+  static void handle(Document& document, const SendFrozen& change) {
+    document.set_frozen(change.frozen);
+  }
   static void handle(Document& document, const SendLive& live) {
     document.on_live(live);
   }
@@ -244,7 +250,7 @@ void Documents::hurry() {
 }
 
 bool Documents::has_uploads() const {
-  return !parts_->uploads.is_idle();
+  return !parts_->uploads.is_idle() || parts_->context.held_edits != 0;
 }
 
 void Documents::advance(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses) {

@@ -29,7 +29,7 @@ namespace inkmesh::node {
 
 /// The effects of the core that can be for documents.
 using DocumentNews = std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
-                                  SendDeleted, SendError, SendPresence, SendPresenceChange, SendGoAway>;
+                                  SendDeleted, SendError, SendPresence, SendPresenceChange, SendGoAway, SendFrozen>;
 
 /// Moves the effect into the result if it is for a document. Otherwise the effect stays as it is.
 std::optional<DocumentNews> take_document_news(Effect& effect);

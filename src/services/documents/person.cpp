@@ -17,23 +17,30 @@ namespace {
 constexpr std::size_t kPersonBytes = 2'000;
 /// A look at a person counts as the work for so many bytes.
 constexpr std::size_t kServeBytes = 1'000;
-/// Of a longer update only the news are stored. A client with a copy of its own, or a back end, may send the whole document.
+/// A longer update is written anew, which joins its structs.
 constexpr std::size_t kStoredWholeBytesMax = 1'000;
-/// What merges can work with.
-constexpr yjs::PieceSize kStoredPiece{std::size_t{16} << 20, yjs::kPartsMax / 2};
 constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
+constexpr const char* kNoMemoryForMessages = "long messages of your address take too much memory";
 
-/// The update as it is stored: without most of what the document has, and in pieces that all nodes read.
+/// True if the document has some of the update's clocks.
+bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
+  const auto any_in = [](const std::vector<yjs::ClockRange>& ranges, const yjs::ClockSet& clocks) {
+    return std::any_of(ranges.begin(), ranges.end(),
+                       [&clocks](const yjs::ClockRange& range) { return clocks.count(range) != 0; });
+  };
+  return any_in(update.inserted, stored.inserted()) || any_in(update.deletions, stored.deleted());
+}
+
+/// The update as it is stored: without what the document has, and in pieces that all nodes read. A client with a copy of its own, or a
+/// back end, may send the whole document. That would bring erased text back to the disks, and count as its author's in the history.
 std::vector<SharedBytes> news_in(const CheckedUpdatePtr& update, const yjs::Summary& stored) {
   const SharedBytes whole(update, &update->bytes);
-  if (whole->size() <= kStoredWholeBytesMax && update->outline.is_regular) return {whole};
-  yjs::Deletions known;
-  std::copy_if(update->outline.deletions.begin(), update->outline.deletions.end(), std::back_inserter(known),
-               [&stored](const yjs::ClockRange& range) { return stored.deleted().has(range); });
-  const yjs::Selection selection{std::make_shared<const yjs::StateVector>(stored.state_vector()),
-                                 std::make_shared<const yjs::Deletions>(std::move(known)), true};
+  const yjs::Outline& outline = update->outline;
+  if (whole->size() <= kStoredWholeBytesMax && outline.is_regular && !overlaps(outline, stored)) return {whole};
+  yjs::Selection selection{std::make_shared<const yjs::StateVector>(stored.state_vector()), nullptr, true};
+  selection.written = std::make_shared<const yjs::Deletions>(stored.deleted().missing(outline.deletions));
   std::vector<SharedBytes> pieces;
   for (std::string& piece : yjs::combine({whole}, selection, kStoredPiece))
     pieces.push_back(share_bytes(std::move(piece)));
@@ -49,15 +56,6 @@ told::Stateless stateless_too_long() {
       json.member("message", "nobody got this stateless message: it may have at most " + limit).end_object().take()};
 }
 
-/// True if the document has some of the update's clocks.
-bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
-  const auto any_in = [](const std::vector<yjs::ClockRange>& ranges, const yjs::ClockSet& clocks) {
-    return std::any_of(ranges.begin(), ranges.end(),
-                       [&clocks](const yjs::ClockRange& range) { return clocks.count(range) != 0; });
-  };
-  return any_in(update.inserted, stored.inserted()) || any_in(update.deletions, stored.deleted());
-}
-
 }  // namespace
 
 Person::Person(const Parts& parts, DocumentClient& client, std::string name, PersonId id)
@@ -67,6 +65,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
       uploads_(parts.uploads),
       to_{client, std::move(name), id},
       download_(context_, clients_, to_),
+      held_(context_, client.share),
       seat_(to_) {
   receipts_.restart(1);
   count_memory();
@@ -75,6 +74,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
 // ---- rights ---------------------------------------------------------------------------------------------------------
 
 void Person::take(const Admit& admit) {
+  release_held();
   clients_.send(to_, told::Admitted{admit.may_write});
   user_ = admit.user;
   lacks_admin_ = admit.lacks_admin;
@@ -102,6 +102,7 @@ void Person::take(const TokenExpired& /*expired*/) {
 }
 
 void Person::take(const CloseDocument& /*close*/) {
+  release_held();
   // A provider that goes on under this name may have another Y.Doc.
   download_.request(std::make_shared<const yjs::StateVector>(), false);
   disown_uploads();
@@ -124,12 +125,17 @@ void Person::exchange() {
 }
 
 void Person::reject(const Rejection& rejection) {
+  if (!held_.empty()) {
+    release_held();
+    if (state_ == State::outside) return;  // one of them has been rejected
+  }
   clients_.send(to_, rejection);
   may_send_old_ = false;  // what matters is the step 1 with which it comes back
   exit(rejection.code == kCloseTryAgainLater);
 }
 
 void Person::leave(bool may_return) {
+  release_held();
   // Only the answer to a step 1 shows that a provider has outlived its Close. The client may have lost its rights, so it gets its own vector.
   if (state_ == State::closing && !may_return) {
     const yjs::StateVector vector = vector_ != nullptr ? *vector_ : yjs::StateVector();
@@ -160,6 +166,7 @@ void Person::disown_uploads() {
 // ---- sync steps and edits -------------------------------------------------------------------------------------------
 
 void Person::take(SyncRequest&& request) {
+  release_held();
   const bool is_repeated = std::exchange(has_requested_, true) && is_hocuspocus();
   // Of several without an answer between them, any one may have set the client's counter, and tell what it has now.
   const auto vector = std::make_shared<const yjs::StateVector>(std::move(request.vector));
@@ -173,6 +180,7 @@ void Person::take(SyncRequest&& request) {
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
   const bool is_successor = std::exchange(has_closed_, false);
   if (is_repeated || is_successor) seat_.on_restart(is_successor);
+  if (is_successor) knows_frozen_ = knows_incomplete_ = false;
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
     if (may_send_old_) may_mix_providers_ = true;
@@ -215,6 +223,37 @@ bool Person::completes(const yjs::Outline& step2) const {
 }
 
 void Person::take(const EditRequest& edit) {
+  if (state_ == State::outside) return accept(edit);
+  const bool needs_comparison = is_request() && HeldEdits::repeats_clocks(edit, *document_);
+  if (document_->was_loaded() && held_.empty() && !needs_comparison) return accept(edit);
+  if (held_.add(edit)) return wake();
+  if (is_request()) return reject({kCloseTryAgainLater, kNoMemoryForMessages});
+  release_held();
+}
+
+/// Keeps the order of a client's messages. A request has no further ones, and its edit is never stored without the comparison.
+void Person::release_held() {
+  for (const EditRequest& edit : held_.take()) {
+    if (!is_request()) accept(edit);
+  }
+}
+
+/// The document is loaded.
+void Person::review_held() {
+  if (!is_request()) return release_held();
+  const std::optional<HeldEdits::Finding> finding = held_.compare(*document_, clients_, to_.client);
+  if (!finding) return;
+  const EditRequest edit = held_.take().front();
+  if (!finding->contradiction) return accept(edit);
+  ++context_.dropped.invalid;
+  reject({kCloseBadRequest,
+          "the update contradicts the document, which has other content from clientID " +
+              std::to_string(finding->contradiction->client) +
+              ". Nothing was stored. Give a changed template a new clientID",
+          0, ProblemCode::update_contradicts});
+}
+
+void Person::accept(const EditRequest& edit) {
   const yjs::Outline& outline = edit.update->outline;
   Receipts::Pending pending;
   if (!edit.is_step2 && count_edit(outline)) pending.answers = 1;
@@ -257,11 +296,12 @@ bool Person::upload(const EditRequest& edit, Receipts::Pending& pending) {
     author_ = std::make_shared<Uploads::Author>(
         Uploads::Author{to_.id, to_.client.name + '-' + std::to_string(++context_.last_id)});
   for (const SharedBytes& piece : pieces) {
-    const auto ticket = uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece,
-                                                  lacking.inserted.empty(), lacks_admin_});
+    const auto ticket =
+        uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece,
+                                  lacking.inserted.empty(), lacks_admin_, document_->presence().name_of(seat_)});
     if (!ticket) {
       ++context_.dropped.not_stored;
-      reject({kCloseTryAgainLater, "long messages of your address take too much memory"});
+      reject({kCloseTryAgainLater, kNoMemoryForMessages});
       return false;
     }
     receipts_.expect(pending.ticket = *ticket);
@@ -290,6 +330,7 @@ Echo Person::echo_of_step2(const yjs::Outline& update) const {
 }
 
 void Person::take(const DroppedEdit& edit) {
+  release_held();
   const auto* const outline = std::get_if<yjs::Outline>(&edit.update);
   if (!edit.is_step2 && count_edit(outline == nullptr ? yjs::Outline() : *outline)) receipts_.withhold_one();
   if (state_ == State::outside) return;
@@ -337,9 +378,15 @@ void Person::take(const Uploads::Outcome& outcome) {
 
 // ---- presence -------------------------------------------------------------------------------------------------------
 
-void Person::take(const AwarenessChange& change) {
-  if (!is_present_) return seat_.overhear(change.entries, document_ == nullptr ? nullptr : &document_->presence());
-  if (!document_->presence().take(seat_, change)) document_->wake_later();
+void Person::take(AwarenessChange&& change) {
+  if (seat_.notice_request_for_user(change.entries)) wake();
+  if (!is_present_) {
+    seat_.overhear(change.entries, document_ == nullptr ? nullptr : &document_->presence());
+    if (document_ != nullptr && state_ != State::closing)
+      document_->presence().show_viewer(seat_, change.entries, user_);
+    return;
+  }
+  if (!document_->presence().take(seat_, std::move(change), user_)) document_->wake_later();
 }
 
 void Person::take(const AwarenessRequest& /*request*/) {
@@ -359,6 +406,7 @@ void Person::update_presence() {
       !is_request() && state_ != State::closing && (may_write_ || document_->rule().readers_present);
   if (std::exchange(is_present_, is_present) == is_present) return;
   if (!is_present) return document_->presence().hide(seat_);
+  if (seat_.is_shown_as_viewer()) document_->presence().hide(seat_);
   if (state_ != State::exchanging) document_->presence().ask_if_absent(seat_);
 }
 
@@ -393,12 +441,14 @@ void Person::wake() {
 void Person::serve() {
   to_.waits = false;
   context_.served_bytes += kServeBytes;
+  if (state_ != State::outside && document_->is_loaded() && !held_.empty()) review_held();
   if (state_ == State::outside || !document_->is_loaded()) return;
   if (!is_greeted_) greet();
   if (state_ == State::closing) return exit(false);
   update_presence();
   if (is_present_ && state_ != State::exchanging) document_->presence().ask_if_doubtful(seat_);
   if (is_listening_ && !document_->presence().listen(seat_)) document_->wake_later();
+  tell_room_state();
   download_.serve(*document_);
   confirm();
   count_memory();
@@ -409,6 +459,18 @@ void Person::greet() {
                 told::StateWanted{share_bytes(yjs::write_state_vector(document_->content().summary().state_vector()))});
   is_greeted_ = true;
   is_listening_ = !is_request();
+}
+
+/// A client assumes that the room is complete and not frozen. Only apps that know `inkmeshUser` hear of an incomplete document.
+void Person::tell_room_state() {
+  const bool is_frozen = document_->is_frozen();
+  const bool is_incomplete = !document_->is_complete() && seat_.asks_for_user();
+  if (!is_hocuspocus() || (is_frozen == knows_frozen_ && is_incomplete == knows_incomplete_)) return;
+  knows_frozen_ = is_frozen;
+  knows_incomplete_ = is_incomplete;
+  JsonWriter json;
+  json.begin_object().member("type", "inkmesh.state").member("frozen", is_frozen).member("complete", !is_incomplete);
+  clients_.send(to_, told::Stateless{json.end_object().take()});
 }
 
 /// Also tells the client.

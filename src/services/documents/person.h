@@ -31,6 +31,7 @@
 #include "services/documents/document_presence.h"
 #include "services/documents/document_requests.h"
 #include "services/documents/download.h"
+#include "services/documents/held_edits.h"
 #include "services/documents/open_documents.h"
 #include "services/documents/receipts.h"
 #include "services/documents/unstored_edits.h"
@@ -85,7 +86,7 @@ class Person final : public Participant {
   void take(SyncRequest&& request);
   void take(const EditRequest& edit);
   void take(const DroppedEdit& edit);
-  void take(const AwarenessChange& change);
+  void take(AwarenessChange&& change);
   void take(const AwarenessRequest& request);
   void take(const StatelessMessage& message);
   /// The last call. `may_return`: its connection was lost.
@@ -118,8 +119,12 @@ class Person final : public Participant {
   bool completes(const yjs::Outline& step2) const;
   void on_step2(const yjs::Outline& update);
   Echo echo_of_step2(const yjs::Outline& update) const;
+  void release_held();
+  void review_held();
+  void accept(const EditRequest& edit);
   bool upload(const EditRequest& edit, Receipts::Pending& pending);
   void greet();
+  void tell_room_state();
   void update_presence();
   void meet_others();
   bool has_unstored_edits();
@@ -148,6 +153,7 @@ class Person final : public Participant {
   std::shared_ptr<const yjs::StateVector> uncounted_;
   /// The last insertion that it has counted since a Close. A step 1 that lacks it is from the queue, and has not reset the counter.
   std::optional<yjs::Id> counted_;
+  HeldEdits held_;
   UnstoredEdits unstored_;
   bool has_requested_ = false;  ///< it has ever sent step 1
   bool may_send_old_ = true;    ///< it has not answered the node yet, so messages from its queue may follow
@@ -165,6 +171,8 @@ class Person final : public Participant {
   bool is_present_ = false;    ///< others may see it
   bool has_met_ = false;       ///< see meet_others()
   bool is_warned_ = false;     ///< it knows about `unstored_`
+  bool knows_frozen_ = false;  ///< see tell_room_state()
+  bool knows_incomplete_ = false;
   std::size_t memory_bytes_ = 0;
 };
 

@@ -23,6 +23,8 @@ constexpr std::size_t kWaitingBytesMax = std::size_t{64} << 10;
 /// A node that cannot take a stroke now, because its disk is behind for example, is asked again for so long. Then the client is sent away.
 constexpr MonotonicMs kRetryForMs = 10'000;
 constexpr MonotonicMs kRetryMsMin = 50;
+/// An author's name is repeated after so long, because earlier strokes leave the history first.
+constexpr MonotonicMs kLabelAgainMs = 60'000;
 
 /// What a batch of that size counts for its address. Short ones are bounded by the limits above.
 std::size_t long_part(std::size_t bytes) {
@@ -41,7 +43,8 @@ std::optional<Uploads::Ticket> Uploads::add(const DocumentClient& client, Edit e
   Batch* batch = last == queue.joinable.end() ? nullptr : last->second;
   const bool joins = batch != nullptr && batch->bytes + bytes <= yjs::kStrokeUpdateBytes &&
                      batch->first.document == edit.document && batch->first.user == edit.user &&
-                     batch->first.only_deletes == edit.only_deletes && batch->first.lacks_admin == edit.lacks_admin;
+                     batch->first.label == edit.label && batch->first.only_deletes == edit.only_deletes &&
+                     batch->first.lacks_admin == edit.lacks_admin;
   if (!joins) {
     const auto made = std::make_shared<Batch>(Batch{++last_ticket_, client.conn, std::move(edit)});
     queue.waiting.push_back(made);
@@ -112,6 +115,15 @@ void Uploads::pump(ConnId conn) {
   }
 }
 
+/// Empty if an earlier stroke has said it.
+std::string_view Uploads::label_for(const Edit& edit) const {
+  Author& author = *edit.author;
+  if (edit.label == author.label && context_.now_ms < author.labelled_ms + kLabelAgainMs) return {};
+  author.label = edit.label;
+  author.labelled_ms = context_.now_ms;
+  return edit.label;
+}
+
 void Uploads::publish_next(Queue& queue) {
   const BatchPtr batch = queue.waiting.front();
   if (batch->unpublished.empty()) {
@@ -119,7 +131,8 @@ void Uploads::publish_next(Queue& queue) {
     if (last != queue.joinable.end() && last->second == batch.get()) queue.joinable.erase(last);
     if (batch->updates.size() > 1)
       batch->updates = {share_bytes(std::move(yjs::combine(batch->updates, {nullptr, nullptr, true}).front()))};
-    std::vector<std::string> strokes = yjs::to_stroke_data(*batch->updates.front(), context_.new_update_name());
+    std::vector<std::string> strokes =
+        yjs::to_stroke_data(*batch->updates.front(), context_.new_update_name(), label_for(batch->first));
     batch->unpublished.assign(std::make_move_iterator(strokes.begin()), std::make_move_iterator(strokes.end()));
     batch->invisible = batch->unacknowledged = strokes.size();
   }
@@ -250,6 +263,7 @@ void Uploads::recall(const BatchPtr& batch) {
     --left;
   }
   batch->unpublished.clear();
+  batch->first.author->label.clear();
   batch->invisible = batch->unacknowledged = 0;
   dequeue(queues_.at(batch->conn), batch);
 }

@@ -37,6 +37,8 @@ class Uploads {
     PersonId person = 0;  ///< 0: it has left
     ClientName name;      ///< no other person has ever had it
     Op last_op = 0;
+    std::string label = {};       ///< the person's chosen name, as the last stroke with a name has it
+    MonotonicMs labelled_ms = 0;  ///< when that was published
   };
   struct Edit {
     std::shared_ptr<Author> author;
@@ -46,6 +48,7 @@ class Uploads {
     SharedBytes update;
     bool only_deletes = false;
     bool lacks_admin = false;  ///< see Publish
+    std::string label = {};    ///< the name that the person has chosen, if any
   };
   /// Nothing: the client's address holds too much memory.
   std::optional<Ticket> add(const DocumentClient& client, Edit edit);
@@ -119,6 +122,7 @@ class Uploads {
 
   void pump(ConnId conn);
   MonotonicMs allowed_ms(Queue& queue);
+  std::string_view label_for(const Edit& edit) const;
   void publish_next(Queue& queue);
   void mark_visible(Published& stroke);
   void count_off(Published& stroke);

@@ -36,9 +36,6 @@ constexpr std::size_t kTransfersMax = 100;
 constexpr std::size_t kBytesMax = std::size_t{80} << 20;
 constexpr std::size_t kTransferBytes = kBytesMax / kTransfersMax / 10;
 
-/// Of the answer to LoadDocument: `false` if nodes that do not answer may have more.
-constexpr std::string_view kCompleteHeader = "Inkmesh-Complete";
-
 constexpr const char* kFull = "too many whole documents are on their way: try again";
 constexpr const char* kNodesAway = "nodes that may have the document do not answer: try again";
 
@@ -55,14 +52,8 @@ std::string tag_of(const Cursor& strokes) {
 
 /// The document has at least these strokes. Its ETag is weak, because their bytes change when they are merged.
 server::HttpResponse document_response(std::string update, const Cursor& strokes, bool complete) {
-  server::HttpResponse response;
-  response.content_type = "application/octet-stream";
-  response.headers = {{"X-Content-Type-Options", "nosniff"},
-                      {std::string(kCompleteHeader), complete ? "true" : "false"},
-                      {"ETag", "W/" + tag_of(strokes)},
-                      {"Access-Control-Expose-Headers", std::string(kCompleteHeader) + ", ETag"}};
-  response.may_become_304 = false;  // read_on() decides, before the document is loaded
-  response.body = std::move(update);
+  server::HttpResponse response = update_response(std::move(update), complete);
+  response.headers.emplace_back("ETag", "W/" + tag_of(strokes));
   return response;
 }
 
@@ -74,6 +65,8 @@ server::HttpResponse response_for(const Rejection& rejection) {
     return response_to(
         SendError{0, {}, ErrorCode::rate_limited, rejection.reason, core::kFrozenRetryMs, {}, 0, rejection.problem});
   }
+  if (rejection.problem == ProblemCode::update_contradicts)
+    return refusal_response(409, ErrorCode::bad_message, *rejection.problem, rejection.reason);
   if (rejection.code == kCloseGone) return server::http_error(410, rejection.reason);
   return server::http_error(rejection.code == kCloseTooLarge ? 413 : 503, rejection.reason);
 }

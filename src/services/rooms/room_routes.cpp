@@ -6,6 +6,7 @@
 
 #include "base/percent_encoding.h"
 #include "base/reserved_names.h"
+#include "base/room_escape.h"
 #include "server/http.h"
 #include "services/yjs/room_name.h"
 
@@ -27,6 +28,17 @@ server::HttpResponse refusal_of_update(const yjs::Refusal& fault) {
 
 }  // namespace
 
+server::HttpResponse update_response(std::string update, bool complete) {
+  server::HttpResponse response;
+  response.content_type = "application/octet-stream";
+  response.headers = {{"X-Content-Type-Options", "nosniff"},
+                      {"Inkmesh-Complete", complete ? "true" : "false"},
+                      {"Access-Control-Expose-Headers", "Inkmesh-Complete, ETag"}};
+  response.may_become_304 = false;  // that is decided before a document is loaded
+  response.body = std::move(update);
+  return response;
+}
+
 std::optional<server::HttpResponse> find_room(server::HttpRequest& request, server::RouteAddress& address) {
   // The call would go to the room whose name ends before the #.
   if (server::path_of(request.target).find('#') != std::string::npos)
@@ -45,6 +57,13 @@ std::optional<server::HttpResponse> find_room(server::HttpRequest& request, serv
   }
   address.drawing = yjs::drawing_of_room(address.room);
   request.access = request.access.to_room(address.room, address.drawing);
+  return std::nullopt;
+}
+
+std::optional<server::HttpResponse> find_channel_or_room(server::HttpRequest& request, server::RouteAddress& address) {
+  const Channel& channel = address.parameters.at(0);
+  const std::optional<std::string> room = room_in(channel);
+  if (room && yjs::drawing_of_room(*room) == channel) request.access = request.access.to_room(*room, channel);
   return std::nullopt;
 }
 

@@ -40,12 +40,21 @@ struct LoadDocument {
   bool may_write = false;
 };
 
+/// A whole document. `complete`: false if nodes that do not answer may have more.
+server::HttpResponse update_response(std::string update, bool complete);
+
 /// See server::RouteRight::FindRoom.
 std::optional<server::HttpResponse> find_room(server::HttpRequest& request, server::RouteAddress& address);
 
 /// On the room that the pattern's `*` names, or on that room's drawing.
-constexpr server::RouteRight on_room(Right right) {
-  return {server::RouteRight::Kind::on_room, right, nullptr, nullptr, find_room};
+constexpr server::RouteRight on_room(Right right, const char* verb = nullptr) {
+  return {server::RouteRight::Kind::on_room, right, verb, nullptr, find_room};
+}
+
+/// The same for a pattern's first parameter, which is a channel. If it is a room's, the right on that room counts too.
+std::optional<server::HttpResponse> find_channel_or_room(server::HttpRequest& request, server::RouteAddress& address);
+constexpr server::RouteRight on_channel_or_room(Right right, const char* verb) {
+  return {server::RouteRight::Kind::on_channel, right, verb, nullptr, find_channel_or_room};
 }
 
 server::HttpAction read_load_document(server::HttpRequest& request, const server::RouteAddress& address);

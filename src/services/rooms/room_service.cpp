@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/timer_scale.h"
+#include "node/hidden_addresses.h"
 #include "node/process/logging.h"
 
 namespace inkmesh::node {
@@ -44,7 +45,9 @@ RoomService::RoomService(Host& host)
 
 void RoomService::apply_settings() {
   const ClusterConfig& config = host_.parts().config;
-  documents_.apply({config.limits, config.documents});
+  DocumentSettings settings{config.limits, config.documents};
+  if (hides_addresses(config)) settings.shown_user = without_address;
+  documents_.apply(std::move(settings));
 }
 
 bool RoomService::take_request(server::ServiceRequest& request) {

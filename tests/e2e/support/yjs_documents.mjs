@@ -107,3 +107,20 @@ export function docOf(update, doc = new Y.Doc()) {
 
 /** @param {Y.Doc} doc */
 export const updateOf = (doc) => Y.encodeStateAsUpdate(doc);
+
+/**
+ * A call on a document's history. Resolves with the first answer that is complete and does not ask to try again.
+ * @param {Address} node @param {string} room
+ * @param {{ query?: string, method?: string, token?: string }} [options] `query` begins with `?`
+ * @returns {Promise<{ status: number, bytes: Buffer, json: any }>}
+ */
+export function callHistory(node, room, { query = '', method = 'GET', token } = {}) {
+  return until(`an answer about the history of ${room}`, async () => {
+    const headers = token ? { authorization: `Bearer ${token}` } : undefined;
+    const answer = await fetch(`${node.http}/document-history/${encodeURIComponent(room)}${query}`, { method, headers });
+    const bytes = Buffer.from(await answer.arrayBuffer());
+    const json = answer.headers.get('content-type')?.includes('json') ? JSON.parse(String(bytes)) : undefined;
+    if (answer.status === 503 || json?.complete === false || answer.headers.get('inkmesh-complete') === 'false') throw new Error(`${bytes}`);
+    return { status: answer.status, bytes, json };
+  });
+}

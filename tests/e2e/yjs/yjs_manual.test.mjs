@@ -57,11 +57,13 @@ const rooms = () => import(pathToFileURL(path.join(backEnd, 'rooms.mjs')).href);
 /** Node 18 has no WebSocket, as browsers have. */
 const withWebSocket = (text) => `import InNode from 'ws';\nglobalThis.WebSocket ??= InNode;\n${text}`;
 
-it('an editor in fifteen lines', async () => {
+it('an editor in fifteen lines, which goes back to a version', async () => {
   const page = example('html', 'new Editor');
   assert.equal(page.trim().split('\n').length, 15);
   const folder = await projectFolder('editor', path.join(projectRoot, 'web/node_modules'));
-  await writeFile(path.join(folder, 'index.html'), page);
+  await writeFile(path.join(folder, 'versions.js'), example('js', 'function goBack'));
+  const exposed = `<script type="module">import * as versions from './versions.js'; globalThis.versions = versions;</script>`;
+  await writeFile(path.join(folder, 'index.html'), page + exposed);
   // Making the page small takes most of the time of a build.
   const build = { minify: false, reportCompressedSize: false, rollupOptions: { treeshake: false } };
   // The pages' packages have the editor, and those of the tests have the provider. Both must use one Yjs.
@@ -91,6 +93,19 @@ it('an editor in fifteen lines', async () => {
     await window.keyboard.type('fifteen lines');
     const content = other.doc.getXmlFragment('default');
     await until('the other person sees it', () => content.toString().includes('fifteen lines'));
+
+    await window.keyboard.press('Enter');
+    await window.keyboard.type('# and a heading');
+    await until('the other person sees it', () => content.toString().includes('and a heading'));
+    const lost = content.toString();
+    await window.keyboard.press('ControlOrMeta+a');
+    await window.keyboard.type('x');
+    await until('one key has replaced it all', () => !content.toString().includes('fifteen'));
+    await field.evaluate(async (element) => {
+      const { listVersions, goBack } = /** @type {any} */ (globalThis).versions;
+      await goBack(/** @type {any} */ (element).editor, 'my-room', (await listVersions('my-room')).at(-2).ts);
+    });
+    await until('the other person has the text again', () => content.toString() === lost);
     assert.deepEqual(errors, []);
     other.leave();
   } finally {
@@ -177,6 +192,7 @@ it('back ends and pages that all find a room empty write one template', async ()
   const next = await load('next meeting');
   assert.equal(next.getText('text').toString(), '# Agenda\n');
   const changed = await runModule(recipe.replace('# Agenda', '# Plan for today').replace(last, 'export { template };'));
+  await assert.rejects(save('next meeting', changed.template()), /409/);
   Y.applyUpdate(next, changed.template());
   assert.equal(next.getText('text').toString(), '# Agenda\nr today\n', 'as the manual warns');
 });
