@@ -9,7 +9,6 @@
 #include "access/link_maker.h"
 #include "access/revocations.h"
 #include "base/json_writer.h"
-#include "base/reserved_names.h"
 
 namespace inkmesh::access {
 namespace {
@@ -68,7 +67,6 @@ SignedToken sign_personal(const TokenChecker& tokens, const Token& person) {
       .begin_object()
       .member(std::string(board::kPrefix).append(names), "admin")
       .member(std::string(board::kPrefix).append(board::kEncrypted).append(names), "admin")
-      .member(std::string(kRoomPrefix).append(names), "admin")  // pages keep the history of a text there
       .member(list_of(user.id), "admin")
       .end_object();
   claims.key("rooms").begin_object().member(names, "admin").end_object();
@@ -145,8 +143,11 @@ SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const
   const std::int64_t longest_s = longest_expiry(tokens, now_s);
   made.expires_s = is_personal(maker) ? longest_s : std::min(longest_s, maker.expires_s);
   made.maker = maker_of(maker, now_s);
-  if (maker.rights->on(link.drawing) >= link.right) made.rights = only(link.drawing, link.right);
-  if (!link.room.empty()) made.rooms = only(link.room, link.right);
+  if (link.room.empty()) {
+    made.rights = only(link.drawing, link.right);
+  } else {
+    made.rooms = only(link.room, link.right);
+  }
   return sign_as_link(tokens, made);
 }
 
