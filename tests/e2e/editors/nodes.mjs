@@ -43,6 +43,7 @@ export class Nodes {
     this.indexes = cluster.nodes.map((_, index) => index);
     /** How often each node was killed. */
     this.kills = cluster.nodes.map(() => 0);
+    this.writerToken = issuer.token({}, { rooms: { '*': 'write' }, ttl: 7 * 86_400 });
     this.readerToken = issuer.token({}, { rooms: { '*': 'read' }, ttl: 7 * 86_400 });
   }
 
@@ -65,16 +66,31 @@ export class Nodes {
   }
 
   /** The document as a node has it; null if the node does not answer with it now. */
-  async document(index, room) {
-    const body = await this.#get(index, `/documents/${encodeURIComponent(room)}`);
+  document(index, room) {
+    return this.#getDocument(index, `/documents/${encodeURIComponent(room)}`, this.readerToken);
+  }
+
+  /** The same from its history, at that time. */
+  documentAt(index, room, ts) {
+    return this.#getDocument(index, `/document-history/${encodeURIComponent(room)}?at=${ts}`, this.writerToken);
+  }
+
+  /** The time of the document's last version; 0 if it has none, and null if the node cannot tell now. */
+  async lastVersion(index, room) {
+    const { complete, versions } = JSON.parse((await this.#get(index, `/document-history/${encodeURIComponent(room)}`, this.writerToken)) ?? '{}');
+    return complete ? (versions.at(-1)?.ts ?? 0) : null;
+  }
+
+  async #getDocument(index, target, token) {
+    const body = await this.#get(index, target, token);
     if (body === null) return null;
     const doc = new Y.Doc();
     Y.applyUpdate(doc, body);
     return doc;
   }
 
-  #get(index, target) {
-    const headers = { authorization: `Bearer ${this.readerToken}` };
+  #get(index, target, token) {
+    const headers = { authorization: `Bearer ${token}` };
     return new Promise((resolve) => {
       const request = http.get({ host: '127.0.0.1', port: this.port(index), path: target, headers, agent: this.#agent }, (response) => {
         const chunks = [];

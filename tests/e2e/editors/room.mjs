@@ -19,6 +19,8 @@ export class Room {
   longStateless = 0;
   #unaudited = [];
   #isAuditing = false;
+  /** The content at each rest, by the time of the last version then. */
+  #past = new Map();
 
   constructor(run, key) {
     this.run = run;
@@ -160,7 +162,22 @@ export class Room {
         problems.push({ rule: 'content', text: `${label} and the nodes have the same edits, but different content` });
       }
     }
-    return problems;
+    return problems.length > 0 ? problems : this.#problemsOfHistory(content);
+  }
+
+  /** The last version must be today's content, and those of earlier rests must not have changed. */
+  async #problemsOfHistory(content) {
+    const node = this.nodes.reachable(this.#past.size % this.nodes.indexes.length);
+    const last = await this.nodes.lastVersion(node, this.name);
+    if (last === null) return [{ rule: 'history', text: `a node does not list the versions of ${this.name}` }];
+    for (const [ts, expected] of [...this.#past, [last, content]]) {
+      const doc = await this.nodes.documentAt(node, this.name, ts);
+      if (!doc || contentOf(doc) !== expected) return [{ rule: 'history', text: `the history of ${this.name} is wrong at ${ts}` }];
+    }
+    this.run.count('histories');
+    // A killed node may bring an edit later that has an earlier time.
+    if (!this.run.hasKills) this.#past.set(last, content);
+    return [];
   }
 
   #hasSameEdits(a, b) {

@@ -24,6 +24,20 @@ async function completeText(host, room) {
   return status === 200 && headers['inkmesh-complete'] !== 'false' ? textOf(bytes) : undefined;
 }
 
+/** The texts of the first, the middle and the last version, with the counts of letters until then. Undefined unless all is complete. */
+async function sampleHistory(host, room) {
+  const { status, text } = await host.call(`/document-history/${room}`);
+  const { complete, since, versions } = status === 200 ? JSON.parse(text) : {};
+  if (!complete) return undefined;
+  const samples = [];
+  for (const index of versions.length === 0 ? [] : [0, versions.length >> 1, versions.length - 1]) {
+    const answer = await host.call(`/document-history/${room}?at=${versions[index].ts}`);
+    if (answer.status !== 200) return undefined;
+    samples.push({ text: textOf(answer.bytes), letters: versions.slice(0, index + 1).reduce((sum, { added }) => sum + added, 0) });
+  }
+  return { since, samples };
+}
+
 /** Whether all texts have the first `count` words once each, and in the same order. */
 export function agree(texts, count) {
   const orders = texts.map((text) => (text?.match(/\d+/g) ?? []).filter((number) => Number(number) < count));
@@ -86,13 +100,28 @@ export class Documents extends Workload {
     for (const [i, write] of this.posted.entries()) if (text.includes(word(i))) this.checker.survives(write);
   }
 
-  auditRestored(hosts) {
-    return everywhere(hosts, 'the posted document is restored', (host) => this.read(host));
+  /** Each post adds a word. A repeated one can count twice, so a version has at most the letters that were counted. */
+  async readHistory(host) {
+    const today = await completeText(host, 'posted');
+    const history = await sampleHistory(host, 'posted');
+    if (today === undefined || !history) return false;
+    const words = (text) => text.match(/<\d+>/g) ?? [];
+    const texts = [...history.samples.map(({ text }) => text), today];
+    const grows = texts.slice(1).every((text, i) => words(texts[i]).every((one) => text.includes(one)));
+    const isCounted = history.since !== undefined || history.samples.every(({ text, letters }) => text && text.length <= letters);
+    const endsToday = history.samples.length === 0 ? history.since !== undefined || !today : texts.at(-2) === today;
+    return grows && isCounted && endsToday;
+  }
+
+  async auditRestored(hosts) {
+    await everywhere(hosts, 'the posted document is restored', (host) => this.read(host));
+    await everywhere(hosts, 'its history is restored', (host) => this.readHistory(host));
   }
 
   async audit(hosts) {
     const count = this.#typed;
     await everywhere(hosts, 'the posted document is complete', (host) => this.read(host));
+    await everywhere(hosts, 'its history leads up to it', (host) => this.readHistory(host));
     await everywhere(hosts, `people have the same ${count} typed words as the document`, async (host) =>
       agree([await completeText(host, 'typed'), ...this.people.map(({ text }) => text.toString())], count),
     );
