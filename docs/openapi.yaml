@@ -64,7 +64,7 @@ paths:
       tags: [drawings]
       summary: Freeze a drawing with its files and its document
       description: |
-        Needs `admin` on the channel. Changes by callers without `admin` then get 429 with the problem `drawing_frozen`. After a 503, send the
+        Needs `admin` on the channel, or on its room. Changes by callers without `admin` then get 429 with the problem `drawing_frozen`. After a 503, send the
         request again.
       responses:
         "200": {$ref: "#/components/responses/Frozen"}
@@ -622,6 +622,11 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: The document has other content under the update's `clientID` and clocks. The problem is `update_contradicts`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
         "410": {$ref: "#/components/responses/Gone"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -637,6 +642,67 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /document-history/{room}:
+    parameters:
+      - {$ref: "#/components/parameters/Room"}
+    get:
+      operationId: readDocumentHistory
+      tags: [documents]
+      summary: List a document's versions, or read it as it was at a time
+      description: Needs `write` on the room. Give at most one of the parameters. Times are in microseconds since 1970.
+      parameters:
+        - name: before
+          in: query
+          description: List only edits before this time, which is the `before` of the previous page.
+          schema: {type: integer, format: int64, minimum: 0}
+        - name: at
+          in: query
+          description: Return the document at this time, such as the `ts` of a version.
+          schema: {type: integer, format: int64, minimum: 0}
+        - name: recorded
+          in: query
+          description: Return the versions that the text page of release 1.0.0 has recorded, as `strokes`.
+          schema: {type: integer, enum: [1]}
+      responses:
+        "200":
+          description: The versions. With `at`, one Yjs update for a new `Y.Doc`.
+          headers:
+            Inkmesh-Complete:
+              description: With `at`. `false` if nodes that do not answer may have more.
+              schema: {type: string, enum: ["true", "false"]}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/DocumentHistory"}
+            application/octet-stream: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404":
+          description: The history does not reach back to `at`. The problem is `version_expired`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+    delete:
+      operationId: eraseDocumentHistory
+      tags: [documents]
+      summary: Erase a document's history permanently
+      description: Needs `admin` on the room. Today's content stays. After a 503, send the request again.
+      responses:
+        "200":
+          description: The erasure is on the disks of `ack` nodes.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ErasedHistory"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
@@ -1864,6 +1930,40 @@ components:
       properties:
         channel: {$ref: "#/components/schemas/Channel"}
         saved: {type: boolean, const: true}
+    DocumentHistory:
+      type: object
+      required: [complete]
+      properties:
+        since: {type: integer, format: int64, description: The earliest time that can be read. Missing if the history has the document's start.}
+        complete: {type: boolean, description: False if nodes that do not answer may have more.}
+        more: {type: boolean}
+        before: {type: integer, format: int64, description: "With `more`: the parameter for the page of older versions."}
+        versions:
+          type: array
+          description: The newest 5,000, oldest first.
+          items: {$ref: "#/components/schemas/DocumentVersion"}
+        strokes:
+          type: array
+          description: With `recorded`, in place of `versions`.
+          items: {$ref: "#/components/schemas/Stroke"}
+    DocumentVersion:
+      type: object
+      description: A run of edits by one connection.
+      required: [ts, first_ts, client, added, deleted]
+      properties:
+        ts: {type: integer, format: int64, description: The time of its last edit.}
+        first_ts: {type: integer, format: int64}
+        client: {type: string, description: Names the connection.}
+        user: {$ref: "#/components/schemas/User"}
+        name: {type: string, description: The `user.name` of the author's awareness state. People choose it themselves.}
+        added: {type: integer, format: int64, description: "Yjs items: letters, elements, marks and values."}
+        deleted: {type: integer, format: int64}
+    ErasedHistory:
+      type: object
+      required: [channel, erased]
+      properties:
+        channel: {$ref: "#/components/schemas/Channel"}
+        erased: {type: boolean, const: true}
     StoredFile:
       type: object
       required: [file]

@@ -20,7 +20,7 @@ const PATHS = [
   '/channels/NAME/signals', '/channels/NAME/freeze', '/channels/NAME/unfreeze', '/channels/NAME/files', '/channels/NAME/files/HASH', '/channels/NAME/files/x', '/channels/NAME/other', '/channels/NAME/',
   '/channels/NAME/shapes', '/channels/NAME/shapes/card', '/channels/NAME/shapes/',
   '/channels/NAME/%73trokes', '/channels/', '/channels/a%20b/strokes', '/channels/%zz/strokes', '/channels/NAME/strokes?x_limit',
-  '/documents/NAME', '/documents/NAME/strokes/ann/1', '/documents/NAME#b', '/documents/%zz', '/documents/',
+  '/documents/NAME', '/documents/NAME/strokes/ann/1', '/documents/NAME#b', '/documents/%zz', '/documents/', '/document-history/NAME', '/document-history/NAME?at=1',
   '/changes', '/channels', '/documents', '/connections', '/backup', '/revocations', '/links', '/sign-in', '/sign-in?a', '/sign-in/renew',
   '/sign-out', '/access', '/welcome', '/healthz', '/readyz', '/status', '/status?node=ws9', '/metrics', '/verify', '/give-up',
   '/ws', '/yjs', '/yjs/NAME', '/', '/?board=NAME', '/pad', '/assets/none.js', '/inkmesh-none.tgz', '/nothing', '/%6detrics', '/status/',

@@ -189,6 +189,10 @@ describe('without auth', () => {
     await call(url, 'updateDocument', 400, { given, body: Buffer.from('{"no":"update"}') });
     const { headers } = await call(url, 'readDocument', 200, { given });
     await call(url, 'readDocument', 304, { given: { ...given, 'If-None-Match': headers.etag } });
+    const [{ ts }] = (await call(url, 'readDocumentHistory', 200, { given })).json.versions;
+    for (const query of [{ at: ts }, { before: ts }, { recorded: 1 }]) await call(url, 'readDocumentHistory', 200, { given: { ...given, ...query } });
+    await call(url, 'eraseDocumentHistory', 200, { given });
+    await call(url, 'readDocumentHistory', 404, { given: { ...given, at: ts } });
     await call(url, 'readDocument', 400, { given: { room: 'r'.repeat(1001) }, isWrong: true });
   });
 
