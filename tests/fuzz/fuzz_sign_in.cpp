@@ -11,7 +11,6 @@
 #include "server/sign_in_gate.h"
 #include "services/tokens/code_service.h"
 #include "services/tokens/revocation_calls.h"
-#include "services/yjs/room_name.h"
 #include "target.h"
 #include "wiring/dispatch.h"
 
@@ -40,8 +39,7 @@ void check_link(const std::string& answer) {
   const auto& [channels, rooms] = std::tie(link->rights->patterns(), link->rooms->patterns());
   const auto& patterns = rooms.empty() ? channels : rooms;
   expect(patterns.size() == 1 && patterns[0].first.back() != '*' && patterns[0].second < Right::admin);
-  if (!rooms.empty() && !channels.empty())
-    expect(channels == std::vector{std::pair(yjs::drawing_of_room(rooms[0].first), rooms[0].second)});
+  expect(rooms.empty() || channels.empty());
   expect(link->user == nullptr && !access::is_personal(*link));
 }
 

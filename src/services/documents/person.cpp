@@ -93,6 +93,7 @@ void Person::take(const Admit& admit) {
 
 void Person::take(const Deny& deny) {
   if (deny.rejection) return reject(*deny.rejection);
+  release_held();
   may_send_old_ = false;  // as in reject()
   exit(false);
 }

@@ -144,7 +144,7 @@ for (const [kind, editor] of Object.entries(EDITORS)) {
     const [edit, view] = [await copy('Can edit'), await copy('Can view')];
     for (const [link, right] of [[edit, 'write'], [view, 'read']]) {
       const { channels, rooms } = claimsOf(tokenOf(link));
-      assert.deepEqual(Object.values({ ...channels, ...rooms }), rooms ? [right, right] : [right]);
+      assert.deepEqual(Object.values({ ...channels, ...rooms }), [right]);
       assert.ok(link.startsWith(page.url()) && link.includes(`=${ann.prefix}`), link);
     }
     await press(row('Can view'), 'Join code');

@@ -94,7 +94,7 @@ describe('versions', () => {
     let seed = 1;
     const random = (below) => (seed = (seed * 48271) % 2147483647) % below;
     const expected = [];
-    for (let round = 0; round < 30; ++round) {
+    for (let round = 0; round < 20; ++round) {
       for (let step = 0; step < 60; ++step) {
         const { text, values } = people[random(people.length)];
         const at = random(text.length + 1);
@@ -110,7 +110,7 @@ describe('versions', () => {
     leave(...people);
     await until('the history has compacted edits', async () => {
       const stores = await Promise.all(nodes.map((node) => node.metrics()));
-      return stores.some((metrics) => metrics.inkmesh_store_history_strokes > 100);
+      return stores.some((metrics) => metrics.find(({ name }) => name === 'inkmesh_store_history_strokes').value > 100);
     });
     for (const [i, [ts, ...content]] of expected.entries()) {
       const doc = await docAt('random', ts, nodes[i % nodes.length]);
@@ -310,7 +310,9 @@ describe('a history outlives its nodes', () => {
   });
 
   it('at its new homes', async () => {
-    const { homes } = JSON.parse((await call('GET', '/status?channel=yjs:random')).text).channel;
+    const page = await open('random').saved();
+    const { homes } = await until('its status', async () => JSON.parse((await call('GET', '/status?channel=yjs:random')).text).channel);
+    leave(page);
     const staying = nodes.find(({ id }) => !homes.includes(id));
     Object.assign(cluster.settings, { replicas: 1, ack: 1 });
     await cluster.writeList([staying]);

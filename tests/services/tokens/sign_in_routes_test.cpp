@@ -289,19 +289,6 @@ TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
   EXPECT_EQ(node.call("POST", "/revocations", admin, R"({"sub":"ann","before":"2027-01-02"})").status, 201);
 }
 
-TEST(SignInRoutes, ALinkToARoomReachesItsHistoryOnlyIfItsMakerDoes) {
-  const Auth auth;
-  Node node(auth);
-  const auto right_on_channel = [&](const std::string& claims, const std::string& more) {
-    const std::string body = R"({"room":"a b","right":"write")" + more + '}';
-    const auto link = node.accepted(token_in(node.call("POST", "/links", app_token(kStart, 60, claims), body)));
-    return link->rights->on("yjs:a:20b");
-  };
-  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", R"(,"keep_history":true)"), Right::write);
-  EXPECT_EQ(right_on_channel(R"("channels":{"*":"admin"})", ""), Right::write);
-  EXPECT_EQ(right_on_channel(R"("rooms":{"*":"admin"})", R"(,"keep_history":true)"), Right::none);
-}
-
 // ---- any order of calls ---------------------------------------------------------------------------------------------
 
 struct Place {
@@ -328,7 +315,6 @@ struct Held {
   /// Its node had not received the last reset, so it may be one of the links which that reset ends.
   bool may_be_reset = false;
   bool is_reset = false;
-  bool has_text_history = false;  ///< its rights on rooms also hold on their drawings
   std::string named = {};         ///< of a link to which a person has added her name
   std::int64_t named_root_s = 0;  ///< her revocations count from this time on
   /// She was revoked and invited again after the link was made, so the link has her `iat`, and may outlive a reset by up to an hour.
@@ -424,7 +410,6 @@ class World {
     for (std::size_t i = 0; i < places_.size(); ++i) {
       if (places_[i].owner == user) held.rights[i] = Right::admin;
     }
-    held.has_text_history = true;
     held_.push_back(held);
   }
 
@@ -489,7 +474,6 @@ class World {
                      expires_s,
                      kind,
                      !has_news && !resets});
-    held_.back().has_text_history = held.is_personal;
   }
 
   void add_name(Node& node, const Held& person, Held held) {
@@ -550,8 +534,7 @@ class World {
           << place.name;
       // A back end's right on a room is for its document, and not for the raw strokes of its channel.
       if (place.is_room) {
-        ASSERT_EQ(client.rights->on(place.drawing()),
-                  held.has_text_history ? there.rights->on(place.drawing()) : Right::none);
+        ASSERT_EQ(client.rights->on(place.drawing()), Right::none);
       }
     }
   }
