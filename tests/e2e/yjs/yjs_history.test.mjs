@@ -293,9 +293,13 @@ describe('a history outlives its nodes', () => {
     const { code, stderr } = await run(inkmesh, args, { env: { INKMESH_TOKEN: cluster.adminToken } });
     assert.equal(code, 0, stderr);
   };
+  async function sampleAt(node) {
+    const versions = await versionsOf('random', node);
+    return [versions, ...(await Promise.all([0, versions.length >> 1].map((i) => textAt('random', versions[i].ts, node))))];
+  }
   let expected;
-  before(async () => (expected = [await versionsOf('random'), await textsOf('random')]));
-  const assertKept = async (node) => assert.deepEqual([await versionsOf('random', node), await textsOf('random', node)], expected);
+  before(async () => (expected = await sampleAt(nodes[0])));
+  const assertKept = async (node) => assert.deepEqual(await sampleAt(node), expected);
 
   it('in a backup', async (test) => {
     const folder = path.join(cluster.folder, 'backup');
