@@ -1767,7 +1767,7 @@ components:
           type: string
           description: Tells some errors from others with the same `code`. docs/reference/problems.md lists the values, and later releases may add more.
           examples: [admin_address, local_only, listing_restricted, body_too_large, cursor_mismatch, key_reused, origin_refused, token_required, token_expired, token_revoked,
-            token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, drawing_frozen, drawing_full, node_full]
+            token_key_removed, token_invalid, right_missing, right_needs_token, document_deleted, update_contradicts, version_expired, drawing_frozen, drawing_full, node_full]
         retry_ms:
           $ref: "#/components/schemas/Count"
           description: How long to wait before the next try.

@@ -8,6 +8,7 @@
 
 #include "base/close_codes.h"
 #include "base/json_writer.h"
+#include "inkmesh/problem_codes.h"
 #include "services/yjs/combine.h"
 
 namespace inkmesh::node {
