@@ -50,7 +50,7 @@ async function openDrawing(channel, options, author) {
     if (place?.ts < stroke.ts) stroke.place = place; // nobody can paint over later strokes
   };
   const restore = (stroke) => gone.visible({ ...restored(stroke), by: author() });
-  drawing = await open(channel, { ...options, presence: true, prepare, restore });
+  drawing = await open(channel, { ...options, prepare, restore });
   return { drawing, gone, prepare, restore };
 }
 
