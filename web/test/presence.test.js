@@ -11,7 +11,7 @@ import { FakeNetwork } from './support/fake_socket.mjs';
 const CHANNEL = 'drawing_a';
 const STEP_MS = 25;
 
-/** One channel on nodes that agree on who is there. */
+/** One channel on nodes that agree on the list of clients. */
 class Room {
   clock = new FakeClock();
   network = new FakeNetwork();
@@ -196,7 +196,7 @@ test('other data under the key is ignored', async () => {
   const odd = [null, 1, 'x', [], [1], { sealed: 'x' }, true];
   const valid = JSON.parse(room.signals[0].data);
   for (let i = 0; i < 300; ++i) {
-    const text = JSON.stringify({ ...valid, [random.pick(['at', 'since', 'life'])]: random.pick(odd.slice(2)) });
+    const text = JSON.stringify({ ...valid, [random.pick(['at', 'since', 'ttl'])]: random.pick(odd.slice(2)) });
     const cut = room.signals[0].data.slice(0, random.whole(0, 30));
     ann.client.signal(CHANNEL, random.pick([random.pick(odd), text.replace('7', '8'), cut]), PRESENCE_KEY);
   }

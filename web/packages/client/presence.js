@@ -12,7 +12,7 @@ const REPEAT_MS = 250; // after a change, or for a newcomer; doubled each time .
 const REPEAT_MS_MAX = 4_000; // ... up to this, or to PAUSE_MS for each client in a crowd
 const REPEATS_MISSED_MAX = 4; // then a state expires
 const HIDDEN_MS = 60_000; // browsers run the timers of hidden pages only this often
-const LIFE_MS_MAX = 600_000;
+const TTL_MS_MAX = 600_000;
 const STATES_MAX = 1_000; // nodes list only 200 clients, but a signal can overtake its client's entry
 const NOTHING = Object.freeze({});
 
@@ -33,13 +33,13 @@ const NOTHING = Object.freeze({});
  * @property {Record<string, any>} state
  * @property {number} at When it was sent, in milliseconds by the sender's clock. Signals can overtake each other in a failover.
  * @property {number} since When the sender last began to get signals. If that changes, it needs the states of the others.
- * @property {number} life The milliseconds for which it is valid.
+ * @property {number} ttl The milliseconds for which it is valid.
  */
 
 /**
  * This client's state in one channel, and the other clients with theirs.
  *
- * Nodes say who is there. States travel as signals, which may be lost and which readers cannot send. So nobody asks for a state: each
+ * Nodes list the clients. States travel as signals, which may be lost and which readers cannot send. So nobody asks for a state: each
  * client repeats its whole state, and a state that is not repeated expires. A client that never had a state sends nothing.
  */
 export class Presence {
@@ -148,7 +148,7 @@ export class Presence {
     if (!heard || heard.at < known?.at) return;
     if (!known && !this.#listed.has(client) && this.#states.size >= STATES_MAX) return;
     const state = JSON.stringify(heard.state) === JSON.stringify(known?.state ?? NOTHING) ? known?.state : heard.state;
-    this.#states.set(client, { ...heard, state, until: this.#clock.now() + Math.min(heard.life, LIFE_MS_MAX) });
+    this.#states.set(client, { ...heard, state, until: this.#clock.now() + Math.min(heard.ttl, TTL_MS_MAX) });
     if (known?.since !== heard.since) this.#announce();
     this.#show();
   }
@@ -165,8 +165,8 @@ export class Presence {
   #send() {
     const at = this.#clock.now();
     const repeatMsMax = Math.max(REPEAT_MS_MAX, PAUSE_MS * this.#total);
-    const life = REPEATS_MISSED_MAX * repeatMsMax + (globalThis.document?.hidden ? HIDDEN_MS : 0);
-    const data = JSON.stringify({ state: this.own, at, since: this.#since, life });
+    const ttl = REPEATS_MISSED_MAX * repeatMsMax + (globalThis.document?.hidden ? HIDDEN_MS : 0);
+    const data = JSON.stringify({ state: this.own, at, since: this.#since, ttl });
     if (this.#total < 2 || !this.#inkmesh.signal(this.#channel, data, PRESENCE_KEY)) return;
     // Half of the connection's rate is left to the application.
     const ratePauseMs = 2_000 / this.#inkmesh._connection.welcome.limits.signal_per_s || 0;
@@ -212,8 +212,8 @@ const parseFrozen = (text) => JSON.parse(text, (_, value) => Object.freeze(value
 /** @param {unknown} data Of any writer. @returns {Announcement | undefined} */
 function readAnnouncement(data) {
   try {
-    const { state, at, since, life } = parseFrozen(/** @type {string} */ (data));
-    return isRecord(state) && [at, since, life].every(Number.isFinite) ? { state, at, since, life } : undefined;
+    const { state, at, since, ttl } = parseFrozen(/** @type {string} */ (data));
+    return isRecord(state) && [at, since, ttl].every(Number.isFinite) ? { state, at, since, ttl } : undefined;
   } catch {
     return undefined; // another program uses the key, or it is encrypted
   }
