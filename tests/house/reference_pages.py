@@ -189,6 +189,7 @@ RIGHTS = {
     'kAnyone': 'none',
     'on_channel': '`{}` on the channel',
     'on_room': '`{}` on the room',
+    'on_channel_or_room': '`{}` on the channel or its room',
     'on_all': '`{}` on `*`',
     'kListing': '[`admin` on `*`](../apps/back_ends.md#who-may-call)',
     'signed_in': '[depends on the token](http_access.md#signing-in)',

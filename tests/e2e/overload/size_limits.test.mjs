@@ -10,6 +10,7 @@ import { inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { invite, makeLink, startWithSignIn } from '../support/sign_in.mjs';
 import { Wire } from '../support/wire.mjs';
+import { callHistory } from '../support/yjs_documents.mjs';
 import { LATEST, leave, openPage } from '../support/yjs_pages.mjs';
 
 const LIMIT = 2 ** 20;
@@ -156,7 +157,7 @@ it('a removed file is gone at every node at once, and can be uploaded again at a
   await until('no copy counts any more', async () => (await filesOf(channel)).size === 0);
 });
 
-it('a full text refuses insertions with the limit, and takes them again after a deletion', async () => {
+it('a full text refuses insertions with the limit, and takes them again once a deletion has left the history', async () => {
   const room = `${owner.prefix}essay`;
   const [node] = cluster.nodes;
   const doc = new Y.Doc();
@@ -176,6 +177,7 @@ it('a full text refuses insertions with the limit, and takes them again after a 
   for (const page of pages) page.write(randomBytes(20_000).toString('hex'));
   for (const page of pages) await until('a refusal', () => page.closes.some(({ code, reason }) => code === 1013 && /^the drawing is full.* \[drawing_full \d+\]$/.test(reason)));
   assert.equal((await change((text) => text.delete(0, text.length))).status, 201);
+  assert.equal((await callHistory(node, room, { method: 'DELETE', token: owner.token })).status, 200);
   await Promise.all(pages.map((page) => page.saved()));
   leave(...pages);
 });
