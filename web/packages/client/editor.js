@@ -3,6 +3,7 @@ import { Emitter } from './emitter.js';
 import { InkmeshError, checkSize } from './errors.js';
 import { splitRemoves } from './number_ranges.js';
 import { checkOptions } from './options.js';
+import { followSaving } from './saving.js';
 import { Shapes, hasId, nameOfId, withFields } from './shapes.js';
 import { UndoSteps } from './undo_steps.js';
 import { WholeSteps } from './whole_steps.js';
@@ -45,6 +46,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  * @property {[same: number]} changed
  * @property {[people: readonly Readonly<import('./presence.js').PresentPerson>[]]} people
  * @property {[]} steps
+ * @property {[saving: Readonly<import('./saving.js').Saving>]} saving
  * @property {[strokes: import('./drawing.js').DrawnStroke<T>[]]} arrived
  * @property {[error: import('./errors.js').InkmeshError]} refused
  * @property {[]} deleted
@@ -62,6 +64,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  *   - `changed`(same): `strokes` changed after the first `same` ones, or `waiting` did.
  *   - `people`(people): somebody has come or gone, or has another name or presence state.
  *   - `steps`(): `canUndo` or `canRedo` may have changed.
+ *   - `saving`(saving): `saving` has changed.
  *   - `arrived`(strokes): strokes with data arrived.
  *   - `refused`(error): a node refused a change for ever, which is undone here. Or it refused the channel or the client's token.
  *   - `deleted`(): the channel was deleted for ever.
@@ -73,6 +76,7 @@ export class Editor extends Emitter {
   #shapes;
   #steps = new UndoSteps();
   #incoming;
+  #readSaving;
   /** @type {Map<number, OwnStroke>} By op. */
   #waiting = new Map();
   /** Its values, until it changes. @type {readonly OwnStroke[] | undefined} */
@@ -116,6 +120,7 @@ export class Editor extends Emitter {
     this.#drawing._touched = new Set();
     this.#shapes = new Shapes(client._clock, (name) => this._versions(name));
     this.#incoming = new WholeSteps(client, this.subscription, Boolean(copy), (strokes) => this.#arrived(strokes));
+    this.#readSaving = followSaving(client, this.subscription, (saving) => this.emit('saving', saving));
     this.subscription.on('reset', () => this.#reset());
     this.subscription.on('deleted', () => this.#deleted());
     this.subscription.on('refused', ({ code, message }) => {
@@ -175,6 +180,11 @@ export class Editor extends Emitter {
     if (this.subscription.state !== 'closed') this.subscription._presence.set(fields);
   }
 
+  /** Each change gives a new object. @returns {Readonly<import('./saving.js').Saving>} */
+  get saving() {
+    return this.#readSaving();
+  }
+
   get canUndo() {
     return this.#steps.undo.length > 0;
   }
@@ -226,6 +236,7 @@ export class Editor extends Emitter {
    *
    * @param {() => unknown} change Not async.
    * @param {StepOptions} [options]
+   * @returns {void}
    */
   batch(change, options = {}) {
     checkOptions(options, 'sameStep');

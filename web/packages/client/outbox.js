@@ -102,6 +102,18 @@ export class Outbox {
     return this.#parking.present;
   }
 
+  /** Whether a publish of this channel waits. @param {string} channel */
+  has(channel) {
+    for (const entry of this.#entries.values()) if (entry.channel === channel) return true;
+    return false;
+  }
+
+  /** Why the channel's publishes wait, if it is not for the connection. @param {string} channel @returns {'frozen' | 'full' | undefined} */
+  obstacleOf(channel) {
+    const first = this.#full.get(channel);
+    return first && (first.isFrozen ? 'frozen' : 'full');
+  }
+
   /** Loads the publishes that an earlier page with this client name left. @param {Entry[]} [loaded] If the caller has just read them. */
   async load(loaded) {
     const stored = await (loaded ?? this.#keeper.load());
