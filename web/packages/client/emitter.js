@@ -1,11 +1,4 @@
 /**
- * The values of an event for a listener that has types of its own for objects, such as only the members that it reads.
- *
- * @template {any[]} Values
- * @typedef {{[I in keyof Values]: Values[I] extends readonly any[] ? any[] : Values[I] extends object ? any : Values[I]}} Roughly
- */
-
-/**
  * @template {Record<string, any[]>} [Events=Record<string, any[]>] By the name of an event, the types of its values.
  *
  * Named events. If a listener throws, the other listeners still run, and the error is reported as an uncaught error.
@@ -20,29 +13,8 @@ export class Emitter {
    * Returns a function that removes the listener.
    *
    * @template {keyof Events & string} Name
-   * @overload
    * @param {Name} name
    * @param {(...values: Events[Name]) => void} listener
-   * @returns {() => void}
-   */
-  /**
-   * @template {keyof Events & string} Name
-   * @overload
-   * @param {Name} name
-   * @param {(...values: [...Roughly<Events[Name]>, ...any[]]) => void} listener
-   * @returns {() => void}
-   */
-  /**
-   * @deprecated As far as TypeScript knows, no event has this name.
-   * @template {string} Other
-   * @overload
-   * @param {Other extends keyof Events ? never : Other} name
-   * @param {(...values: any[]) => void} listener
-   * @returns {() => void}
-   */
-  /**
-   * @param {string} name
-   * @param {(...values: any[]) => void} listener
    * @returns {() => void}
    */
   on(name, listener) {
@@ -56,12 +28,13 @@ export class Emitter {
   _listened(_name) {}
 
   /**
-   * @param {string} name
-   * @returns {Promise<any>} The first value of the next event with this name.
+   * @template {keyof Events & string} Name
+   * @param {Name} name
+   * @returns {Promise<Events[Name][0]>} The first value of the next event with this name.
    */
   once(name) {
     return new Promise((resolve) => {
-      const off = /** @type {Emitter<any>} */ (this).on(name, (value) => {
+      const off = this.on(name, (value) => {
         off();
         resolve(value);
       });
@@ -69,8 +42,9 @@ export class Emitter {
   }
 
   /**
-   * @param {string} name
-   * @param {...any} values
+   * @template {keyof Events & string} Name
+   * @param {Name} name
+   * @param {Events[Name]} values
    */
   emit(name, ...values) {
     for (const listener of [...(this.#listeners.get(name) ?? [])]) {

@@ -1,9 +1,11 @@
+/** @typedef {'rate_limited' | 'unavailable' | 'storage_full' | 'drawing_frozen'} Trouble Why a node delays a request. */
+
 /** A request that a node, or this library, refused. `code` is an error code of the protocol. */
 export class InkmeshError extends Error {
   /**
    * @param {string} code
    * @param {string} message
-   * @param {{trouble?: string, limit?: number}} [cause]
+   * @param {{trouble?: Trouble, limit?: number}} [cause]
    */
   constructor(code, message, cause) {
     super(`${code}: ${message}`);

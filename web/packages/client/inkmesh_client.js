@@ -24,9 +24,12 @@ const NO_ANSWER = 'no answer: check address, proxies, `origins`, connect-src';
 const HTTP_MS = 30_000; // time limit for an answer, and for each next part of it
 
 /**
+ * @typedef {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number, unkept: number,
+ *     trouble?: import('./errors.js').Trouble, full: {channel: string, limit?: number}[], reason?: string, problem?: string,
+ *     transport: 'websocket' | 'http'}} ClientState
  * @typedef {import('./outbox_entry.js').Entry} Publish
  * @typedef {object} ClientEvents
- * @property {[state: InkmeshClient['state']]} state
+ * @property {[state: ClientState]} state
  * @property {[isOffline: boolean, reason?: string]} offline
  * @property {[publish: Publish, ack: {origin?: string, seq?: number, ts?: number, copies?: number, removed?: boolean}]} ack
  * @property {[publish: Publish, error: InkmeshError]} refused
@@ -162,9 +165,7 @@ export class InkmeshClient extends Emitter {
    * `refused`, why access was refused. `transport`: `http` while WebSockets are blocked. Then signals cannot be sent, and presence is empty.
    * `full`: the channels whose additions wait for room. `limit` is the drawing's size limit in bytes. Without it, the node's store is full.
    *
-   * @returns {{phase: import('./connection.js').Phase, node?: string, url?: string, failures: number, waiting: number,
-   *     unkept: number, trouble?: string, full: {channel: string, limit?: number}[], reason?: string, problem?: string,
-   *     transport: 'websocket' | 'http'}}
+   * @returns {ClientState}
    */
   get state() {
     const { phase, welcome, url, failures, reason, problem } = this._connection;

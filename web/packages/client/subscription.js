@@ -71,10 +71,9 @@ export class Subscription extends Emitter {
   }
 
   /**
-   * 'waiting' (for a connection or an answer), 'replaying' (stored strokes arrive), 'live', 'refused', 'deleted' or
-   * 'closed'.
+   * `waiting`: for a connection or an answer. `replaying`: stored strokes arrive.
    *
-   * @returns {string}
+   * @returns {'waiting' | 'replaying' | 'live' | 'refused' | 'deleted' | 'closed'}
    */
   get state() {
     return this.#state ?? this.#shown.state;

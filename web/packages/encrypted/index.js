@@ -15,6 +15,10 @@ import { DATA_BYTES_MAX, Strokes } from './strokes.js';
 
 export { KeyError, newKey } from './key.js';
 
+/** @typedef {import('./reading.js').Unread} Unread */
+/** @typedef {import('./socket.js').WebSocketClass} WebSocketClass */
+/** @typedef {import('./storage.js').Storage} Storage */
+
 /**
  * @typedef {object} Outside What a client exchanges strokes with.
  * @property {import('./socket.js').WebSocketClass} WebSocket

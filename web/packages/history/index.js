@@ -7,3 +7,6 @@
  */
 export { readHistory } from './load.js';
 export { Timeline } from './timeline.js';
+
+/** @typedef {import('./timeline.js').Change} Change */
+/** @typedef {import('./timeline.js').Stroke} Stroke */

@@ -14,3 +14,7 @@ export { addChanges } from './rows.js';
 /** @typedef {import('./rows.js').Row} Row */
 /** @typedef {import('./rows.js').Store} Store */
 /** @typedef {import('./rows.js').Transaction} Transaction */
+/** @template T @typedef {import('./rows.js').Awaitable<T>} Awaitable */
+/** @typedef {import('./client.js').Connection} Connection */
+/** @typedef {import('./client.js').Rights} Rights */
+/** @typedef {import('./reads.js').Stroke} Stroke */

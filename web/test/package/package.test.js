@@ -111,30 +111,6 @@ export async function typed(): Promise<number[]> {
   return [...dots.strokes, ...dots.waiting].map(({ data }) => data.x);
 }
 `;
-  const released = `import { Drawing, Editor, InkmeshClient, open } from 'inkmesh-client';
-type Dot = { x: number };
-type Person = { client: string; name: string };
-export async function main(names: string[]): Promise<unknown[]> {
-  const drawing = await open('drawing_x');
-  for (const name of [...names, 'a name of the application']) drawing.on(name, (value) => value.anything);
-  drawing.on('tool', (tool: string) => tool);
-  drawing.emit('tool', 'pen');
-  drawing.on('steps', (value: unknown) => value);
-  drawing.on('refused', (error: Error) => error.message);
-  drawing.on('arrived', (strokes: { seq: number; data: Dot }[]) => strokes.map(({ data }) => data.x));
-  const client: InkmeshClient = drawing.client;
-  client.on('state', ({ phase, waiting }: { phase: string; waiting: number }) => phase + waiting);
-  client.on('ack', ({ data }: { data: Dot }, { seq }: { seq: number }) => data.x + seq);
-  client.on('error', ({ code }) => code);
-  const subscription = new Editor(client, 'drawing_y').subscription;
-  subscription.on('strokes', (strokes: { origin: string; data: Dot }[]) => strokes.length);
-  subscription.on('presence', (people: Person[], { left }: { left: Person[] }) => people.length + left.length);
-  subscription.on('deleted', (reason) => reason);
-  const shown = new Drawing();
-  const strokes: readonly { data?: unknown }[] = shown.strokes;
-  return strokes.map(({ data }) => (data as Dot).x);
-}
-`;
   const bad = `import { open } from 'inkmesh-client';
 open('drawing_x', { discover: 8081 });
 `;
@@ -151,7 +127,7 @@ export async function main(store: Store): Promise<string> {
   return mesh.token({ channels: { drawing_x: 'read' } });
 }
 `;
-  const sources = { 'good.ts': good, 'released.ts': released, 'server.ts': server, 'bad.ts': bad };
+  const sources = { 'good.ts': good, 'server.ts': server, 'bad.ts': bad };
   const files = [];
   for (const type of ['commonjs', 'module']) {
     await project(`client/typed-${type}`, sources, type);
