@@ -33,6 +33,7 @@ const ENTRIES = {
   inkmesh: 'packages/client/inkmesh.js',
   encrypted: 'packages/encrypted/index.js',
   history: 'packages/history/index.js',
+  react: 'packages/react/index.js',
   server: 'packages/server/index.js',
 };
 
@@ -57,6 +58,12 @@ const PACKAGES = {
   socketio: () => socketioFiles(ts),
 };
 
+/** The hooks import the main entry, because two copies of it could give two clients one name. @type {import('esbuild').Plugin} */
+const MAIN_ENTRY = {
+  name: 'main entry',
+  setup: ({ onResolve }) => onResolve({ filter: /\/inkmesh\.js$/ }, () => ({ path: './inkmesh.js', external: true })),
+};
+
 /** An entry as one file. */
 export async function bundle(entry, format) {
   const { outputFiles } = await build({
@@ -64,7 +71,8 @@ export async function bundle(entry, format) {
     absWorkingDir: web,
     bundle: true,
     format,
-    external: entry === 'server' ? ['node:*'] : [],
+    external: entry === 'server' ? ['node:*'] : ['react'],
+    plugins: entry === 'react' ? [MAIN_ENTRY] : [],
     target: 'es2022',
     charset: 'utf8',
     logLevel: 'warning',
@@ -75,6 +83,13 @@ export async function bundle(entry, format) {
 
 /** The client library for a script tag. */
 const script = () => smallScript(path.join(web, ENTRIES.inkmesh), 'inkmesh');
+
+/** Members and exports with _ are for our own modules. TypeScript's `stripInternal` ignores JavaScript sources. */
+const withoutInternals = (context) =>
+  function visit(node) {
+    const isInternal = (ts.isClassElement(node) || ts.isExportSpecifier(node)) && node.name?.text?.startsWith('_');
+    return isInternal ? undefined : ts.visitEachChild(node, visit, context);
+  };
 
 let declarations;
 /** TypeScript's declarations for each package, from the comments of the sources. */
@@ -88,7 +103,6 @@ function types() {
       noCheck: true, // scripts/lint checks the types
       declaration: true,
       emitDeclarationOnly: true,
-      stripInternal: true,
       target: ts.ScriptTarget.ES2022,
       module: ts.ModuleKind.ESNext,
       moduleResolution: ts.ModuleResolutionKind.Bundler,
@@ -103,11 +117,12 @@ function types() {
   );
   // They are the same for ES modules and CommonJS, because no entry has a default export.
   declarations = { client: new Map([['types/package.json', COMMON_JS]]), excalidraw: new Map() };
-  const { diagnostics } = program.emit(undefined, (file, text) => {
+  const keep = (file, text) => {
     const name = path.relative(packages, file);
     if (name.startsWith('excalidraw/')) declarations.excalidraw.set(path.basename(name), text);
     else declarations.client.set(`types/${name}`, text);
-  });
+  };
+  const { diagnostics } = program.emit(undefined, keep, undefined, true, { afterDeclarations: [withoutInternals] });
   if (diagnostics.length > 0) throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost({})));
   return declarations;
 }

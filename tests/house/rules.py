@@ -75,6 +75,7 @@ WEB_LAYERS: dict[str, tuple[str, ...]] = {
     'packages/encrypted': ('packages/client',),
     'packages/excalidraw': ('packages/client',),  # only its entry, which pack.mjs turns into inkmesh-client
     'packages/history': ('packages/client',),
+    'packages/react': ('packages/client',),
     'packages/server': ('packages/client',),
     'packages/socketio': ('packages/client',),
     'pages/common': ('packages/encrypted', 'packages/excalidraw', 'packages/history'),
