@@ -128,7 +128,7 @@ test('Vue: a drawing in a ref(), with the policy of the manual', async () => {
     await page.waitForSelector('button:enabled', { timeout: OPEN_MS });
     await page.locator('svg').click({ position: { x: 100, y: 50 } });
     await dots(1);
-    await until('somebody else sees the dot', () => other.seen.some((data) => String(data) === '100,50'));
+    await until('somebody else sees the dot', () => other.seen.some((data) => data.fields?.x === 100 && data.fields.y === 50));
     await page.click('text=Undo');
     await dots(0);
   }).finally(site.close);

@@ -70,7 +70,7 @@ async function show(pages, painted, blank = []) {
 /** The node that a page of the tutorial names, once it has saved everything. @param {Page} page */
 const nodeOf = (page) => until(`${page.url()} has saved everything`, async () => {
   const state = await page.textContent('#state');
-  return / is at (ws\d), 0 unsaved$/.exec(state)?.[1] ?? assert.fail(`it says "${state}"`);
+  return / at (ws\d): saved$/.exec(state)?.[1] ?? assert.fail(`it says "${state}"`);
 });
 
 it('the tutorial, from start to end', async (t) => {
@@ -120,7 +120,7 @@ it('the tutorial, from start to end', async (t) => {
   const cleo = await open('cleo');
   await show([cleo], [walls, roof, sun], [mistake]);
   await draw(cleo, scribble, [440, 200]);
-  await cleo.locator('#error', { hasText: 'forbidden' }).waitFor();
+  await cleo.locator('#state', { hasText: 'forbidden' }).waitFor();
   await show([cleo], [walls, roof, sun], [scribble]);
   assert.equal((await fetch(`http://127.0.0.1:${appPort}/token?user=dan`)).status, 401);
   const curl = new Child('sh', ['-c', `exec ${await code('curl -N')}`]);
@@ -144,8 +144,7 @@ it('the tutorial, from start to end', async (t) => {
   const token = (await run(inkmesh, ['token', '--key', path.join(app, 'token.secret'), '--user', 'cleo', '--channel', 'other=read'])).stdout.trim();
   await cleo.route('**/token?*', (route) => route.fulfill({ body: token }));
   await cleo.reload();
-  await cleo.locator('#state', { hasText: 'cleo is locked out' }).waitFor();
-  await cleo.locator('#error', { hasText: 'forbidden' }).waitFor();
+  await cleo.locator('#state', { hasText: 'forbidden' }).waitFor();
 });
 
 it('the app in the README says in the console that the cluster of the tutorial wants a token', async (t) => {

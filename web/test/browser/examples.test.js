@@ -8,12 +8,10 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { compileScript, parse } from 'vue/compiler-sfc';
 import { launch } from '../../../tests/e2e/support/browser.mjs';
 import { drawn as withoutCopies } from '../../../tests/e2e/support/checker.mjs';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
-import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { ALLOW_LOCAL_NETWORK } from './fixture.mjs';
 
 const web = fileURLToPath(new URL('../..', import.meta.url));
@@ -38,7 +36,6 @@ const bundle = (options) =>
   build({
     bundle: true,
     format: 'esm',
-    jsx: 'automatic',
     alias: { 'inkmesh-client': library },
     nodePaths: [path.join(web, 'node_modules')],
     ...options,
@@ -46,7 +43,7 @@ const bundle = (options) =>
 
 /** Bundles a script for a page. Returns its text. */
 async function bundled(contents) {
-  const stdin = { contents, loader: 'jsx', resolveDir: docs };
+  const stdin = { contents, resolveDir: docs };
   return (await bundle({ stdin, write: false })).outputFiles[0].text;
 }
 
@@ -112,58 +109,6 @@ test('a page in ten lines, in the documentation and in the package', async () =>
   }
 });
 
-test('a React application', async () => {
-  const script = await bundled(`
-    import { createRoot } from 'react-dom/client';
-    import { Dots } from './examples/react.jsx';
-    createRoot(document.body).render(<Dots channel="drawing_react" discover={location.origin} />);`);
-  const pages = [];
-  for (let i = 0; i < 2; ++i) {
-    pages.push(await open('<!doctype html><body><script type="module" src="/example.js"></script>', script));
-    await pages[i].locator('svg').waitFor();
-  }
-  const [one, two] = pages;
-  // Clicks before the drawing is open do nothing. The first one after that shows its dot at once.
-  await until('the first dot', async () => {
-    await one.locator('svg').click({ position: { x: 50, y: 50 } });
-    await one.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
-    return one.locator('circle').count();
-  });
-  await one.locator('svg').click({ position: { x: 200, y: 90 } });
-  await two.locator('circle').nth(1).waitFor();
-  await two.locator('circle').first().click();
-  await until('one dot is left', async () => (await one.locator('circle').count()) === 1);
-  for (const page of pages) {
-    assert.deepEqual(page.faults, []);
-    await page.context().close();
-  }
-});
-
-test('the components for React and Vue say that they have no access', async (t) => {
-  const { descriptor } = parse((await blocks(`${docs}/apps/web_apps.md`, 'vue'))[0]);
-  const vue = compileScript(descriptor, { id: 'dots', inlineTemplate: true }).content;
-  // Nodes refuse the channel in the first cluster, and the connection in the second.
-  for (const anonymous of ['{drawing_other: write}', '{}']) {
-    const { cluster: shut } = await startWithTokens(anonymous, 1);
-    t.after(() => shut.stop());
-    const discover = JSON.stringify(shut.nodes[0].http);
-    for (const source of [
-      `import { createRoot } from 'react-dom/client';
-      import { Dots } from './examples/react.jsx';
-      createRoot(document.body).render(<Dots channel="drawing_shut" discover=${discover} />);`,
-      `import { createApp } from 'vue';
-      ${vue.replace('import.meta.env.VITE_INKMESH', discover).replace('export default', 'const Dots =')};
-      createApp(Dots, { name: 'shut' }).mount(document.body);`,
-    ]) {
-      const html = '<!doctype html><body><script type="module" src="/example.js"></script>';
-      const page = await open(html, await bundled(source));
-      await page.getByText('You have no access to this drawing.').waitFor();
-      assert.deepEqual([await page.locator('svg').count(), page.faults], [0, []]);
-      await page.context().close();
-    }
-  }
-});
-
 /** Starts a program for Node: a file of the examples, or `{contents}`. */
 async function run(source, channel) {
   const file = path.join(folder, `${channel}.mjs`);
@@ -201,10 +146,11 @@ test('a back end draws over HTTP', async () => {
   assert.deepEqual(bars, [[100, 800], [140, 700], [180, 600]]); // prettier-ignore
 });
 
-test('every piece of code in docs/reference/javascript.md runs', async () => {
+test('every piece of code in the guide and the reference runs', async () => {
   const page = await open('<!doctype html>', await exported());
   await page.route('**/drawing-token*', (route) => route.fulfill({ body: 'any' })); // these nodes want no token
-  const pieces = (await blocks(`${docs}/reference/javascript.md`, 'js')).filter((code) => !code.includes("'ws'"));
+  const pages = await Promise.all(['apps', 'reference'].map((part) => blocks(`${docs}/${part}/javascript.md`, 'js')));
+  const pieces = pages.flat().filter((code) => !code.includes("'ws'"));
   assert.ok(pieces.length > 8);
   for (const [i, code] of pieces.entries()) {
     const channel = `drawing_piece${i}`;
@@ -228,9 +174,6 @@ test('every piece of code in docs/reference/javascript.md runs', async () => {
           repaint: () => {},
           showLogin: () => {},
           count: () => {},
-          channel: name,
-          useEffect: (mount) => mount()(),
-          setStrokes: () => {},
         };
         const AsyncFunction = (async () => {}).constructor;
         await new AsyncFunction(...Object.keys(given), `{ ${text} }`)(...Object.values(given));

@@ -296,7 +296,7 @@ test('the first examples of the guide and the reference work', async () => {
     '</script>',
     `
     import { Editor } from './inkmesh.js';
-    const isTouched = (data) => data[0] < 100;
+    const isTouched = ({ fields }) => fields?.x < 100;
     const repaint = (strokes) => (window.shown = strokes.map(({ data }) => data));
     window.edit = () => {
       ${editing}
@@ -310,7 +310,12 @@ test('the first examples of the guide and the reference work', async () => {
   for (let i = 0; log.length < 5; ++i) await scribble(page, [[100, 100], [150 + (i % 9), 150]]); // prettier-ignore
   const eve = { origin: 'ws9~00000001', client: 'eve', op: 1, removes: { [log[0].origin]: [[1, 1]] } };
   fixture.cluster.append('drawing_dots', eve);
-  fixture.cluster.append('drawing_dots', { ...eve, op: 2, removes: undefined, data: [400, 400] });
+  fixture.cluster.append('drawing_dots', {
+    ...eve,
+    op: 2,
+    removes: undefined,
+    data: { $shape: 'eve', fields: { x: 400, y: 400 } },
+  });
   await when(page, () => document.querySelector('canvas').getContext('2d').getImageData(402, 402, 1, 1).data[3]);
   await page.evaluate(() => window.edit());
   assert.deepEqual(await page.evaluate(() => window.shown), [], 'redo has cleared the drawing again');
