@@ -112,8 +112,8 @@ export class InkmeshClient extends Emitter {
     ...internal
   }) {
     super();
-    const { _owner, _memory = storage, _loaded, _user, _first } = /** @type {any} */ (internal);
-    checkOptions({ ...internal, stay, fallback }, CLIENT_OPTIONS);
+    const { _owner, _memory = storage, _loaded, _user, _first, ...unknown } = /** @type {any} */ (internal);
+    checkOptions({ ...unknown, stay, fallback }, CLIENT_OPTIONS); // the small script renames those with _
     /** This client's name on strokes, signals and presence. With access control, a node makes it longer. */
     this.client = checkName(client, 52);
     /** The most bytes of `data` as JSON. */
