@@ -18,3 +18,7 @@ export { addChanges } from './rows.js';
 /** @typedef {import('./client.js').Connection} Connection */
 /** @typedef {import('./client.js').Rights} Rights */
 /** @typedef {import('./reads.js').Stroke} Stroke */
+/** @typedef {import('./client.js').Ack} Ack */
+/** @typedef {import('./client.js').PublishOptions} PublishOptions */
+/** @typedef {import('./reads.js').HistoryOptions} HistoryOptions */
+/** @typedef {import('./reads.js').Pages} Pages */
