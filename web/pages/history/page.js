@@ -177,22 +177,30 @@ export class HistoryPage {
       this.#news ??= setTimeout(() => this.#update(), NEWS_MS);
     };
     this.ends.push(subscription.on('strokes', take));
-    await this.#load();
+    await this.load();
   }
 
-  async #load() {
-    const { client, channel, subscription, texts } = this.options;
+  /** Asks the nodes. A text has its own way. @returns {Promise<{complete: boolean}>} */
+  fetch() {
+    const { client, channel, subscription } = this.options;
+    return readHistory(client, channel, {
+      timeline: this.timeline,
+      cursor: subscription.cursor,
+      onProgress: (part) => (this.panel.progress = 0.95 * part), // what follows takes a moment, too
+      signal: this.#end.signal,
+    });
+  }
+
+  /** Fetches the history, and shows it. */
+  async load() {
+    const { texts } = this.options;
     try {
-      const { complete } = await readHistory(client, channel, {
-        timeline: this.timeline,
-        cursor: subscription.cursor,
-        onProgress: (part) => (this.panel.progress = 0.95 * part), // what follows takes a moment, too
-        signal: this.#end.signal,
-      });
+      const { complete } = await this.fetch();
+      const isFirst = !this.#isRead;
       [this.#isRead, this.#isComplete] = [true, complete];
       this.panel.note = !complete ? texts.historyIncomplete : this.timeline.forgotten > 0 ? texts.historyForgotten : '';
       this.#update();
-      this.panel.focus();
+      if (isFirst) this.panel.focus();
     } catch (error) {
       if (!this.isClosed) this.panel.note = `${texts.cannotOpen}: ${error.message}`;
     }
@@ -259,7 +267,7 @@ export class HistoryPage {
     const { subscription, texts } = this.options;
     const { ts } = this;
     const shown = this.timeline.at(ts);
-    if (subscription.state === 'live' && !this.#isComplete) await this.#load();
+    if (subscription.state === 'live' && !this.#isComplete) await this.load();
     if (this.isClosed) return;
     const loaded = this.timeline.at(ts);
     // If loading has changed the picture, the person must see it first.

@@ -140,6 +140,11 @@ export class Panel extends Emitter {
     this.#title.textContent = title;
   }
 
+  /** Describes the chosen step again. */
+  refresh() {
+    this.#showStep();
+  }
+
   /** Arrow keys move the slider. */
   focus() {
     this.#parts.slider.focus();
