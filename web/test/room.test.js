@@ -163,8 +163,8 @@ test('the message names the cause, and what this person can do', () => {
   for (const [full, person, words] of [
     [limit, { mayMakeRoom: true }, ['1.5\u00a0MiB', '', true]],
     [limit, { mayMakeRoom: false }, ['1.5\u00a0MiB', 'tellOwner', false]],
-    [limit, { mayMakeRoom: false, isText: true }, ['1.5\u00a0MiB', 'shortenText tellOwner', false]],
-    [limit, { mayMakeRoom: true, isText: true }, ['1.5\u00a0MiB', 'shortenText', true]],
+    [limit, { mayMakeRoom: false, isText: true }, ['1.5\u00a0MiB', 'deletedTakesRoom tellOwner', false]],
+    [limit, { mayMakeRoom: true, isText: true }, ['1.5\u00a0MiB', 'deletedTakesRoom', true]],
     [store, { mayMakeRoom: true }, ['fullServer', 'tellAdministrator', false]],
   ])
     assert.deepEqual(Object.values(fullInWords(full, person, texts, 'en')), words);

@@ -1,213 +1,56 @@
+// The steps of a text's history, and the words that no version can have.
 import assert from 'node:assert/strict';
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { deflateSync } from 'node:zlib';
+import { deflateRawSync } from 'node:zlib';
 import { getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import * as Y from 'yjs';
-import { applyDelta, deltaOf } from '../pages/text/versions/text_delta.js';
-import { encodeVersion } from '../pages/text/versions/text_versions.js';
-import { channelOfRoom } from '../pages/text/channel.js';
-import { editBetween, readContent, writeContent } from '../pages/text/versions/content.js';
 import { peopleIn } from '../pages/text/people.js';
-import { TextRoom, seeded } from './support/text_room.js';
+import { channelOfRoom } from '../pages/text/room.js';
+import { UnseenWords } from '../pages/text/unseen_words.js';
+import { contentOfJson, differenceOf } from '../pages/text/versions/content.js';
+import { readTextSteps } from '../pages/text/versions/steps.js';
+import { seeded } from './support/fake_room.mjs';
 
-const SEEDS = Number(process.env.INKMESH_TEXT_SEEDS ?? 12);
-const ESSAY = 'The fox jumps over the dog, and the dog does not mind at all. '.repeat(3);
-const HOUR_MS = 3_600_000;
+const SEEDS = Number(process.env.INKMESH_TEXT_SEEDS ?? 200);
+const schema = getSchema([StarterKit]);
 
-/** @param {TextRoom} room */
-const contents = (room, strokes = room.strokes) => room.steps(strokes).map(({ content }) => content);
+/** The data of strokes, as release 1.0.0 has written them: a keyframe, a delta by Mia, and a keyframe with the same content. */
+const RECORDED = JSON.parse(readFileSync(new URL('support/recorded_versions.json', import.meta.url), 'utf8'));
+const [FOX, DOG] = ['The fox jumps over the dog.', 'The dog does not mind.'];
 
-/** A text that a back end has written, so nothing has recorded it. */
-function oldText() {
-  const room = new TextRoom();
-  room.doc.getText().insert(0, ESSAY);
-  return room;
-}
+const strokesOf = (data) => data.map((one, i) => ({ data: one, ts: 10 + i, origin: 'ws1~a', seq: i + 1, client: 'c' }));
+const recordedTexts = (data) =>
+  readTextSteps({ versions: [], strokes: strokesOf(data).reverse() })
+    .steps.flatMap(({ version }) => version.recorded?.() ?? [])
+    .map((json) => contentOfJson(json, schema).doc.textContent);
 
-test('a delta rebuilds its string, and is small for edits in distant places', () => {
-  const random = seeded(1);
-  const upTo = (/** @type {number} */ n) => Math.floor(random() * n);
-  const base = Array.from({ length: 3_000 }, () => ['ab', '😀', 'של', `${upTo(999)}`][upTo(4)]).join('');
-  for (let round = 0; round < 200; ++round) {
-    let next = base;
-    for (let edits = 0; edits < 5; ++edits) {
-      const at = upTo(next.length);
-      next = next.slice(0, at) + 'new'.repeat(upTo(3)) + next.slice(at + upTo(50));
-    }
-    const json = JSON.stringify(deltaOf(base, next));
-    assert.equal(applyDelta(base, JSON.parse(json), next.length), next);
-    assert.ok(json.length < 350, json);
-  }
+test('the versions of 1.0.0 are steps among those of nodes, and the last step is one of nodes', () => {
+  const versions = [{ ts: 30, first_ts: 25, client: 'd', user: 'lee', name: 'Ms Lee', added: 1, deleted: 9 }];
+  const { steps, people } = readTextSteps({ since: 20, versions, strokes: strokesOf(RECORDED) });
+  const facts = steps.map(({ ts, person, counts }) => [ts, person.name, counts.drawn, counts.removed]);
+  assert.deepEqual(facts, [[10, undefined, 0, 0], [11, 'Mia', 22, 0], [20, undefined, 0, 0], [30, 'Ms Lee', 1, 9]]); // prettier-ignore
+  assert.deepEqual(people.map(({ name }) => name), ['Mia', 'Ms Lee']); // prettier-ignore
+  assert.deepEqual(recordedTexts(RECORDED), [FOX, FOX + DOG]);
+  assert.deepEqual(recordedTexts(RECORDED.slice(1)), [FOX + DOG], 'the first keyframe has expired');
+  assert.equal(readTextSteps({ versions: [], strokes: strokesOf(RECORDED) }).steps.at(-1).version.recorded, undefined);
 });
 
-test('at random, every step shows what its page showed, nothing is deleted unrecorded, and the last step is today', () => {
-  for (let seed = 1; seed <= SEEDS; ++seed) {
-    const room = new TextRoom(seed, [50, 400, 3_000][seed % 3]);
-    const upTo = (/** @type {number} */ n) => Math.floor(room.random() * n);
-    const destroyed = [];
-    for (let turn = 0; turn < 300; ++turn) {
-      const page = [...room.pages][upTo(room.pages.size)];
-      const [choice, length] = [upTo(100), page?.text.length];
-      const at = upTo(length + 1);
-      if (!page || (choice < 8 && room.pages.size < 6)) room.open(`writer ${turn}`);
-      else if (choice < 11) page.crash();
-      else if (choice < 14) page.close();
-      else if (choice < 17) room.doc.getText().insert(upTo(room.text.length), `back end ${turn}`);
-      else if (choice < 22 && length >= 20) {
-        destroyed.push(page.text);
-        page.edit(0, length, 'x');
-        if (upTo(2)) page.crash();
-      } else page.edit(at, Math.min(upTo(3), length - at), `w${turn} `);
-      room.pass(upTo(4) === 0 ? upTo(9_000) : upTo(300));
-    }
-    room.open('late');
-    room.pass(120_000);
-
-    const steps = room.steps();
-    for (const { version, repeats, content } of steps)
-      for (const { stroke } of [version, ...repeats]) assert.equal(content, room.truth.get(stroke), `seed ${seed}`);
-    const shown = new Set(steps.map(({ content }) => content));
-    for (const text of [...destroyed, ...room.truth.values()]) assert.ok(shown.has(text), `seed ${seed}: ${text}`);
-    assert.equal(steps.at(-1).content, room.text, `seed ${seed}`);
-    assert.equal(contents(room, room.live).at(-1), room.text, `seed ${seed}: after the history has expired`);
-    const count = room.strokes.length;
-    room.pass(300_000);
-    assert.equal(room.strokes.length, count, `seed ${seed}: the pages have come to rest`);
-  }
+test('a recorded version is read from its parts', () => {
+  const { version } = RECORDED[0];
+  const versionPart = version.delta.slice(0, 40);
+  const hash = createHash('sha256').update(JSON.stringify(versionPart)).digest().subarray(0, 15).toString('base64');
+  const last = { version: { ...version, delta: version.delta.slice(40), parts: [hash] } };
+  assert.deepEqual(recordedTexts([{ versionPart }, last]), [FOX]);
+  assert.deepEqual(recordedTexts([last]), []);
 });
 
-test('at random, all that people write is in a version, also offline and while others delete its block', () => {
-  for (let seed = 1; seed <= SEEDS; ++seed) {
-    const room = new TextRoom(seed, [50, 400, 3_000][seed % 3]);
-    const upTo = (/** @type {number} */ n) => Math.floor(room.random() * n);
-    const pages = ['Ann', 'Bob', 'Tom'].map((name) => room.open(name));
-    const blocks = room.doc.getArray('blocks');
-    const written = [];
-    room.pass(4_000);
-    for (let turn = 0; turn < 200; ++turn) {
-      if (blocks.length < 3) blocks.push([new Y.Text('A block that is a large deletion. ')]);
-      const [page, choice] = [pages[upTo(3)], upTo(100)];
-      const block = page.blocks.get(upTo(page.blocks.length));
-      if (choice < 10) page[page.isOffline ? 'reconnect' : 'disconnect']();
-      else if (choice < 15) blocks.delete(upTo(blocks.length));
-      else if (block && choice < 25) page.editBlock(block);
-      else if (block) {
-        written.push(`(${turn})`);
-        page.editBlock(block, written.at(-1));
-      }
-      room.pass(upTo(8) === 0 ? upTo(9_000) : upTo(300));
-    }
-    for (const page of pages) if (page.isOffline) page.reconnect();
-    room.pass(120_000);
-    const history = contents(room);
-    assert.deepEqual(
-      written.filter((word) => !history.some((content) => content.includes(word))),
-      [],
-      `seed ${seed}`,
-    );
-    assert.equal(history.at(-1), room.text, `seed ${seed}`);
-  }
-});
-
-test('a pupil alone with a text that has no history replaces it and is gone', () => {
-  for (const deleted of [1, ESSAY.length]) {
-    const room = oldText();
-    const pupil = room.open('Tom');
-    while (!pupil.text) room.pass(50);
-    pupil.edit(0, deleted, 'x');
-    pupil.crash();
-    room.pass(1_000);
-    assert.equal(contents(room)[0], ESSAY);
-  }
-});
-
-test('the list of people has an unknown person only after a change by one', () => {
-  for (const room of [new TextRoom(), oldText()]) {
-    const page = room.open('Ann');
-    room.pass(3_000);
-    page.edit(0, 0, 'Hello');
-    room.pass(20_000);
-    assert.deepEqual(room.names, ['Ann']);
-    room.doc.getText().insert(0, 'from a back end');
-    room.pass(20_000);
-    assert.deepEqual(room.names.sort(), ['Ann', undefined]);
-  }
-});
-
-test("an open page saves what a script deletes, and the deletion is not in its person's name", () => {
-  const room = new TextRoom();
-  const teacher = room.open('Ms Lee');
-  room.pass(2_000);
-  teacher.edit(0, 0, ESSAY);
-  room.pass(1_000);
-  room.doc.getText().delete(0, ESSAY.length);
-  room.pass(20_000);
-  const steps = room.steps().map(({ person, content }) => [person.name, content]);
-  assert.deepEqual(steps.slice(-2), [
-    ['Ms Lee', ESSAY],
-    [undefined, ''],
-  ]);
-});
-
-test('thirty pupils who open a text at once, write and leave cause few keyframes', () => {
-  const room = oldText();
-  const pupils = Array.from({ length: 30 }, (_, i) => room.open(`pupil ${i}`));
-  room.pass(3_000);
-  for (let turn = 0; turn < 300; ++turn) {
-    pupils[turn % 30].edit(0, turn % 2, 'ab');
-    room.pass(200);
-  }
-  for (const pupil of pupils) {
-    pupil.close();
-    room.pass(200);
-  }
-  const keyframes = room.strokes.filter(({ data }) => !data.version.base);
-  assert.ok(keyframes.length <= 4, `${keyframes.length} keyframes`);
-  assert.equal(new Set(room.steps().flatMap(({ person }) => person.name ?? [])).size, 30);
-});
-
-test('deleted text leaves the live strokes when the last writer leaves, after an hour, or at the next visit', () => {
-  /** @type {Record<string, (room: TextRoom, page: ReturnType<TextRoom['open']>) => void>} */
-  const endings = {
-    leaves: (_, page) => page.close(),
-    stays: (room) => room.pass(HOUR_MS),
-    crashes: (room, page) => {
-      page.crash();
-      room.now += 30 * 24 * HOUR_MS;
-      room.open('Bob');
-    },
-  };
-  for (const [name, end] of Object.entries(endings)) {
-    const room = oldText();
-    const page = room.open('Ann');
-    room.pass(2_000);
-    page.edit(0, 0, 'secret');
-    room.pass(6_000);
-    page.edit(0, 6, '');
-    room.pass(6_000);
-    end(room, page);
-    room.pass(20_000);
-    assert.deepEqual(contents(room, room.live), [ESSAY], name);
-    assert.deepEqual(contents(room), [ESSAY, `secret${ESSAY}`, ESSAY], name);
-  }
-});
-
-test('a large text is split into strokes that nodes accept', () => {
-  const room = new TextRoom();
-  room.doc.getText().insert(0, randomBytes(150_000).toString('hex'));
-  room.open('Ann');
-  room.pass(20_000);
-  assert.ok(room.strokes.length >= 3 && room.strokes.every(({ data }) => JSON.stringify(data).length <= 65_536));
-  assert.deepEqual(contents(room), [room.text]);
-  assert.deepEqual(contents(room, room.strokes.slice(1)), []);
-});
-
-test('invalid and forged strokes hide no real version', (t) => {
+test('invalid and forged strokes hide no recorded version', (t) => {
   t.mock.method(console, 'warn', () => {});
-  const real = /** @type {any} */ (encodeVersion(ESSAY, undefined, {}).strokes[0]).version;
-  const packed = (/** @type {string} */ json) => deflateSync(json).subarray(2).toString('base64');
+  const real = RECORDED[0].version;
+  const packed = (json) => deflateRawSync(json).toString('base64');
   const junk = [
     null,
     7,
@@ -216,50 +59,27 @@ test('invalid and forged strokes hide no real version', (t) => {
     { ...real, base: 'unknown' },
     { ...real, parts: [null, 'missing'] },
     { ...real, size: 3 },
-    { ...real, delta: packed('{"map":1}') },
-    { ...real, delta: packed('[null]') },
-    { ...real, delta: packed(`["${'a'.repeat(5e6)}"]`) },
-    { ...real, delta: packed('["a lie"]') },
+    ...['{"map":1}', '[null]', `["${'a'.repeat(5e6)}"]`, '["a lie"]'].map((json) => ({ ...real, delta: packed(json) })),
   ];
   for (const version of junk) {
-    const room = oldText();
-    room.store({ data: { version, by: 'Ms Lee' } });
-    const page = room.open('Ann');
-    room.pass(20_000);
-    room.store({ data: { version }, removes: { 'ws1~a': [[1, room.strokes.length]] } });
-    room.pass(1_000);
-    page.edit(0, 0, 'More. ');
-    room.pass(20_000);
-    const readable = contents(room).filter((content) => content !== undefined);
-    assert.deepEqual(readable, [ESSAY, `More. ${ESSAY}`], JSON.stringify(version).slice(0, 200));
+    const texts = recordedTexts([{ version, by: 'Ms Lee' }, ...RECORDED, { version }]);
+    assert.deepEqual(texts, [FOX, FOX + DOG], JSON.stringify(version).slice(0, 200));
   }
+  for (const doc of [null, { type: 'script' }, { type: 'doc' }, { type: 'text', text: 'a' }])
+    assert.throws(() => contentOfJson(JSON.stringify({ doc }), schema));
 });
 
-test("a keyframe leaves an application's own strokes in the channel", () => {
-  const room = oldText();
-  const comment = room.store({ data: { comment: 'Good' } });
-  room.open('Ann');
-  room.pass(20_000);
-  assert.ok(room.live.includes(comment));
-});
-
-test('an edit counts characters and names its blocks, and only valid documents are read', () => {
-  const schema = getSchema([StarterKit]);
-  const text = (/** @type {string[]} */ ...lines) => {
+test('a difference counts characters, and names its blocks', () => {
+  const text = (...lines) => {
     const paragraphs = lines.map((line) => schema.node('paragraph', null, schema.text(line)));
     return { title: 'Plan', doc: schema.node('doc', null, paragraphs) };
   };
-  const facts = (/** @type {ReturnType<typeof text>} */ after) => {
-    const { added, deleted, first, last, shift } = editBetween(text('one', 'too'), after);
-    return [added, deleted, first, last, shift];
-  };
-  assert.deepEqual(facts(text('one', 'tooo')), [1, 0, 1, 1, 0]);
-  assert.deepEqual(facts(text('x')), [1, 6, 0, 0, -1]);
-  assert.deepEqual(facts({ ...text('one', 'too'), title: '' }), [0, 0, -1, -1, 0]);
-  assert.equal(editBetween(text('one'), text('one')), undefined);
-  assert.ok(readContent(writeContent(text('one')), schema).doc.eq(text('one').doc));
-  for (const doc of [null, { type: 'script' }, { type: 'doc' }, { type: 'text', text: 'a' }])
-    assert.throws(() => readContent(JSON.stringify({ doc }), schema));
+  const facts = (after) => Object.values(differenceOf(text('one', 'too', 'six'), after));
+  assert.deepEqual(facts(text('one', 'tooo', 'six')), [1, 0, false, [1]]);
+  assert.deepEqual(facts(text('done', 'too', 'si')), [1, 1, false, [0, 2]]);
+  assert.deepEqual(facts(text('on', 'e', 'too', 'six')), [0, 0, false, [0, 1]]);
+  assert.deepEqual(facts(text('y')), [1, 9, false, [0]]);
+  assert.deepEqual(facts({ ...text('one', 'too', 'six'), title: '' }), [0, 0, true, []]);
 });
 
 test("a room's channel is escaped, and hashed above 128 bytes", () => {
@@ -269,59 +89,138 @@ test("a room's channel is escaped, and hashed above 128 bytes", () => {
     assert.equal(channelOfRoom(room), `yjs:::${createHash('sha256').update(room).digest('hex')}`);
 });
 
-test("a guest gets no user by claiming one, or the teacher's client", () => {
-  const cursor = { user: { name: 'Ms Lee', user: 'lee' }, client: 'hers' };
-  const states = new Map([1, 2, 3].map((id) => [id, id < 3 ? cursor : { ...cursor, client: 'his' }]));
-  const present = [
-    { client: 'hers', node: 'ws1', name: 'Ms Lee', user: 'lee' },
-    { client: 'his', node: 'ws1', name: 'Ms Lee' },
-  ];
-  const users = peopleIn({ id: 3, states }, { client: 'his', present }).map(({ user }) => user);
-  assert.deepEqual(users, ['lee', undefined, undefined]);
+test('each viewer is listed once, and only nodes say who has signed in', () => {
+  const viewer = (client, name) => ({ inkmeshUser: null, inkmeshViewer: { client, name } });
+  const states = new Map([
+    [1, { user: { name: 'Me' }, inkmeshUser: true }],
+    [2, { user: { name: 'Ms Lee' }, inkmeshUser: 'lee' }],
+    [3, { user: { name: 'Ms Lee', user: 'lee' }, inkmeshUser: true }],
+    [4, {}],
+    [5, viewer(1, 'Me')],
+    [6, viewer(9, 'Mia')],
+    [7, viewer(9, 'Mia')],
+  ]);
+  const people = peopleIn({ clientID: 1, states }, 'me').map(({ name, user }) => `${name} ${user}`);
+  assert.deepEqual(people, ['Me me', 'Ms Lee lee', 'Ms Lee undefined', 'Mia undefined']);
 });
 
-test('a paused history records nothing but rescued words, and those only after the pause', () => {
-  const room = new TextRoom();
-  const page = room.open('Ann');
-  room.pass(1_000);
-  const count = room.strokes.length;
-  page.log.pause();
-  page.edit(0, 0, 'words that only this page has');
-  assert.ok(page.recorder.rescue());
-  page.edit(0, 25, '');
-  room.pass(20_000);
-  assert.equal(room.strokes.length, count);
-  page.log.resume();
-  room.pass(20_000);
-  const contents = room.steps().map(({ content }) => content);
-  assert.deepEqual(contents.slice(-2), ['words that only this page has', ' has']);
+const NODES = Symbol('nodes');
+
+/** A page with a text. Nodes keep updates as they are, so they list only what somebody has deleted himself. */
+class Page {
+  doc = new Y.Doc();
+  blocks = this.doc.getXmlFragment('default');
+  unsent = [];
+  notices = 0;
+
+  constructor(stored) {
+    this.stored = stored;
+    this.unseen = new UnseenWords(this.doc, NODES, () => this.received, () => ++this.notices); // prettier-ignore
+    this.doc.on('update', (update, origin) => origin !== NODES && this.unsent.push(update));
+  }
+
+  get lines() {
+    return this.blocks.toArray().map((block) => block.firstChild.toString());
+  }
+
+  add(words) {
+    const paragraph = new Y.XmlElement('paragraph');
+    paragraph.insert(0, [new Y.XmlText(words)]);
+    this.blocks.push([paragraph]);
+  }
+
+  type(block, at, words) {
+    this.blocks.get(block).firstChild.insert(at, words);
+  }
+
+  async receive() {
+    Y.applyUpdate(this.doc, (this.received = Y.mergeUpdates(this.stored)), NODES);
+    await Promise.resolve();
+  }
+
+  async sync() {
+    await this.receive();
+    this.stored.push(...this.unsent.splice(0));
+  }
+}
+
+async function twoPages() {
+  const stored = [];
+  const [hers, his] = [new Page(stored), new Page(stored)];
+  hers.add('Task');
+  hers.add('Tom has a shop.');
+  for (const page of [hers, his]) await page.sync();
+  return [hers, his, stored];
+}
+
+test('words that the deleter of their paragraph has not seen return, in their order and without those of others', async () => {
+  const [hers, his] = await twoPages();
+  his.type(1, 15, ' And a bakr.');
+  his.type(1, 25, 'e');
+  his.type(1, 3, 'my');
+  hers.blocks.delete(1);
+  for (const page of [hers, his, hers]) await page.sync();
+  assert.deepEqual([hers.lines.sort(), his.notices, hers.notices], [['Task', 'my And a baker.'], 1, 0]);
 });
 
-test('an erasure of the history drops the words that wait, but its repetition drops no later ones', () => {
-  const room = oldText();
-  room.open('Bob');
-  room.pass(20_000);
-  const listed = [[1, room.strokes.length]];
-  const removes = { 'ws1~a': listed, 'a~expunged': listed };
-  /** @param {ReturnType<TextRoom['open']>} page @param {string} words @param {object} more */
-  const isKept = (page, words, more) => {
-    page.log.pause();
-    page.edit(0, 0, words);
-    assert.ok(page.recorder.rescue());
-    page.edit(0, words.length, '');
-    room.store({ removes: { ...removes, ...more } });
-    room.pass(1_000);
-    page.log.resume();
-    room.pass(20_000);
-    return contents(room).some((content) => content.includes(words));
-  };
-  const ann = room.open('Ann');
-  room.pass(1_000);
-  assert.equal(isKept(ann, 'a password', {}), false);
-  assert.equal(isKept(ann, 'later words', { 'a~outdated': listed }), true);
-  const tom = room.open('Tom');
-  room.pass(1_000);
-  assert.equal(isKept(tom, 'words of a later page', { 'a~outdated': listed }), true);
-  const all = [[1, room.strokes.length]];
-  assert.equal(isKept(ann, 'another one', { 'ws1~a': all, 'a~expunged': all }), false);
+test('words that somebody has seen and deleted stay deleted, also if an old copy takes them for unsaved', async () => {
+  const [hers, his, stored] = await twoPages();
+  his.type(1, 0, 'password');
+  for (const page of [his, hers]) await page.sync();
+  const copy = Y.encodeStateAsUpdate(his.doc);
+  hers.blocks.delete(1);
+  await hers.sync();
+  const reopened = new Page(stored);
+  Y.applyUpdate(reopened.doc, copy);
+  reopened.unseen.adopt([[his.doc.clientID, 0]]);
+  hers.unseen.takeFrom(copy, [[his.doc.clientID, 0]]);
+  for (const page of [his, reopened, hers]) {
+    await page.sync();
+    assert.deepEqual([page.lines, page.notices], [['Task'], 0]);
+  }
+});
+
+test("a closed tab's words return once, although two tabs have them, and also from the copy of another link", async () => {
+  const [hers, closed, stored] = await twoPages();
+  closed.type(1, 0, 'Offline');
+  hers.blocks.delete(1);
+  await hers.sync();
+  const [copy, clocks] = [Y.encodeStateAsUpdate(closed.doc), [[closed.doc.clientID, 0]]];
+  const tabs = [new Page(stored), new Page(stored)];
+  for (const tab of tabs) {
+    Y.applyUpdate(tab.doc, copy);
+    tab.unseen.adopt(clocks);
+    await tab.receive();
+  }
+  hers.unseen.takeFrom(copy, clocks);
+  assert.deepEqual(hers.lines.sort(), ['Offline', 'Task']);
+  for (const page of [...tabs, hers]) await page.sync();
+  assert.deepEqual(hers.lines.sort(), ['Offline', 'Task']);
+});
+
+test('at random, each word is in the text once, unless somebody has seen it and deleted it', async () => {
+  for (let seed = 0; seed < SEEDS; ++seed) {
+    const random = seeded(seed);
+    const upTo = (n) => Math.floor(random() * n);
+    const [hers, his, stored] = await twoPages();
+    const pages = [hers, his, new Page(stored)];
+    const [written, deleted] = [[], new Set()];
+    for (let i = 0; i < 40; ++i) {
+      const page = pages[upTo(3)];
+      const [block, word, kind] = [upTo(page.blocks.length), String.fromCharCode(0x4e00 + i), upTo(5)];
+      if (kind === 0) await page.sync();
+      else if (kind === 1 && page.blocks.length > 0) {
+        for (const one of page.lines[block]) deleted.add(one);
+        page.blocks.delete(block);
+      } else {
+        written.push(word);
+        if (kind === 2 || page.blocks.length === 0) page.add(word);
+        else page.type(block, upTo(page.lines[block].length + 1), word);
+      }
+    }
+    for (const page of [...pages, ...pages, ...pages]) await page.sync();
+    const counts = written.map((word) => hers.lines.join('').split(word).length - 1);
+    assert.ok(counts.every((count, i) => count === 1 || (count === 0 && deleted.has(written[i]))), `seed ${seed}`); // prettier-ignore
+    for (const page of pages) assert.deepEqual(page.lines, hers.lines, `seed ${seed}`);
+  }
 });

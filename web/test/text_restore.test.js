@@ -4,8 +4,8 @@ import { getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import { prosemirrorToYDoc, yXmlFragmentToProseMirrorRootNode } from '@tiptap/y-tiptap';
 import * as Y from 'yjs';
-import { restoreFragment } from '../pages/text/restore.js';
-import { seeded } from './support/text_room.js';
+import { forgetRestoredDeletions, restoreFragment } from '../pages/text/restore.js';
+import { seeded } from './support/fake_room.mjs';
 
 const schema = getSchema([StarterKit]);
 
@@ -26,7 +26,7 @@ function merged(today, earlier) {
     const at = text.toString().indexOf('Mia');
     if (at >= 0) /** @type {Y.XmlText} */ (text).insert(at + 3, '!');
   }
-  restoreFragment(hers.getXmlFragment('text'), docOf(earlier));
+  restoreFragment(hers.getXmlFragment('text'), docOf(earlier), hers.getMap('facts'));
   Y.applyUpdate(hers, Y.encodeStateAsUpdate(his));
   return yXmlFragmentToProseMirrorRootNode(hers.getXmlFragment('text'), schema);
 }
@@ -44,6 +44,30 @@ test('going back leaves concurrent writing where it was written', () => {
   }; // prettier-ignore
   for (const [name, [today, earlier]] of Object.entries(cases))
     assert.equal(`${merged(today, earlier)}`, `${docOf(earlier)}`.replaceAll('Mia', 'Mia!'), name);
+});
+
+test("after somebody has gone back, another person's undo and redo add nothing twice", () => {
+  const earlier = ['Task', 'Mia has a street', ['one', 'two']];
+  const deletions = {
+    everything: (text) => text.delete(0, text.length),
+    'a list': (text) => text.delete(2),
+    'some words': (text) => text.get(1).firstChild.delete(3, 6),
+  };
+  for (const [name, remove] of Object.entries(deletions))
+    for (const stack of ['undo', 'redo']) {
+      const [hers, his] = [prosemirrorToYDoc(docOf(earlier), 'text'), new Y.Doc()];
+      Y.applyUpdate(his, Y.encodeStateAsUpdate(hers));
+      const text = his.getXmlFragment('text');
+      const manager = new Y.UndoManager(text, { captureTimeout: 0, trackedOrigins: new Set(['own']) });
+      forgetRestoredDeletions(manager, his.getMap('facts'));
+      his.transact(() => remove(text), 'own');
+      if (stack === 'redo') manager.redoStack = manager.undoStack.splice(0); // as after undoing his own writing
+      Y.applyUpdate(hers, Y.encodeStateAsUpdate(his));
+      restoreFragment(hers.getXmlFragment('text'), docOf(earlier), hers.getMap('facts'));
+      Y.applyUpdate(his, Y.encodeStateAsUpdate(hers));
+      manager[stack]();
+      assert.equal(`${yXmlFragmentToProseMirrorRootNode(text, schema)}`, `${docOf(earlier)}`, `${stack}: ${name}`);
+    }
 });
 
 test('at random, going back gives exactly the earlier version', () => {

@@ -69,7 +69,7 @@ before(async () => {
     ['http://127.0.0.1:8081', cluster.nodes[0].http],
     ['token.secret', cluster.issuer.file],
     ['{ userOf }', '{ lifetimeOf, userOf }'],
-    ["'write' }", "'write', ['yjs:team' + user.team + ':*']: 'write', 'drawing_*': 'write' }"], // history of texts, boards
+    ["'write' }", "'write', 'drawing_*': 'write' }"], // boards
     ['ttlS: 300', '...lifetimeOf(user)'],
   ]));
   app = http.createServer(recipe.inkmeshToken);
@@ -260,7 +260,6 @@ describe('open connections', { concurrency: true }, () => {
 
 describe('pages in a browser that users share', () => {
   /** So long that the history records the text before its deletion, also offline. */
-  const DRAFT = 'x'.repeat(30);
   let network;
   let browser;
   before(async () => {
@@ -298,7 +297,7 @@ describe('pages in a browser that users share', () => {
       shows: (text) => editor.filter({ hasText: text }).waitFor(),
       /** Waits until the page has a user, and is saved. */
       async savedAsUser() {
-        await tab.waitForFunction(() => globalThis.inkmesh?.proxyUser && globalThis.inkmesh.client.state.phase === 'connected');
+        await tab.waitForFunction(() => globalThis.inkmesh?.proxyUser && globalThis.inkmesh.provider.synced);
         await saved(tab);
       },
       async write(word) {
@@ -307,27 +306,21 @@ describe('pages in a browser that users share', () => {
         await tab.waitForFunction(() => dispatchEvent(new Event('beforeunload', { cancelable: true })));
       },
       stored: async () => (await ask(bob.headers, `/documents/${room}`)).text(),
-      /** The users who have stored a version with the draft. */
-      async drafters() {
-        const { strokes } = await (await ask(bob.headers, `/channels/yjs:${room.replace(':', ':3a')}/strokes`)).json();
-        return strokes.filter(({ data }) => data.version?.edits?.added >= DRAFT.length).map(({ user }) => user.id ?? user);
+      async authors() {
+        const { versions } = await (await ask(bob.headers, `/document-history/${room}`)).json();
+        return versions.map(({ user }) => user);
       },
     };
   }
 
   for (const when of ['closed', 'open', 'opened offline'])
     it(`a text's unsaved edits wait for their author if the user changes while the page is ${when}`, async (t) => {
-      const { ann, bob, tab, errors, logInAs, open, shows, savedAsUser, write, stored, drafters } = await share(t);
+      const { ann, bob, tab, errors, logInAs, open, shows, savedAsUser, write, stored, authors } = await share(t);
       await open();
       await savedAsUser();
       await write('Agenda');
       await saved(tab);
       await cut();
-      await write(DRAFT);
-      await tab.evaluate(({ length }) => {
-        const { commands, state: { selection: { to } } } = globalThis.inkmesh.editor;
-        commands.deleteRange({ from: to - length, to });
-      }, { length: DRAFT.length });
       await write(' SECRET');
       if (when !== 'open') await tab.goto('about:blank');
       if (when === 'opened offline') {
@@ -343,14 +336,13 @@ describe('pages in a browser that users share', () => {
       await write(' Minutes');
       await until("Bob's edit is stored", async () => (await stored()).includes('Minutes'));
       assert.doesNotMatch(await stored(), /SECRET/);
-      assert.deepEqual(await drafters(), []);
       assert.equal(await tab.getByRole('dialog').count(), 0);
 
       await logInAs(ann);
       network.reset();
       await until("Ann's edit is stored", async () => (await stored()).includes('SECRET'));
       await shows(/(?=.*SECRET).*Minutes/);
-      await until("Ann's version is stored", async () => (await drafters()).includes(ann.id));
+      assert.deepEqual((await authors()).slice(-2), [bob.id, ann.id]);
       assert.deepEqual(errors, []);
     });
 

@@ -155,7 +155,7 @@ it('a pad whose history is full: erasing works, and the owner removes the histor
   for (const window of [teacher, pupil]) await shows(window, 3);
 });
 
-it('a full text takes edits again when saved or unsaved text is deleted', async () => {
+it('a full text takes edits again when unsaved text is deleted, or saved text together with its history', async () => {
   await share(`text?room=${ann.prefix}essay`);
   const paste = ({ page }) => page.evaluate((text) => void globalThis.inkmesh.editor.chain().focus('end').insertContent(text).run(), randomBytes(35_000).toString('hex'));
   const cut = ({ page }, from) => page.evaluate((at) => void globalThis.inkmesh.editor.commands.deleteRange({ from: at, to: at + 69_990 }), from);
@@ -163,7 +163,7 @@ it('a full text takes edits again when saved or unsaved text is deleted', async 
   await paste(teacher);
   await shows(pupil, 70_000);
   await paste(pupil);
-  await says(pupil, /size limit is 128\sKiB.*Delete some text/);
+  await says(pupil, /size limit is 128\sKiB.*Deleted text takes room/);
   assert.ok((await downloaded(pupil)).length >= 140_000);
   await cut(pupil, 70_001);
   await shows(teacher, 70_010);
@@ -171,18 +171,15 @@ it('a full text takes edits again when saved or unsaved text is deleted', async 
 
   await paste(pupil);
   await says(pupil, 'size limit');
-  // A version that waited would race the unsaved text for the room.
-  await until('no version waits', () => pupil.page.evaluate(() => globalThis.inkmesh.client.waiting.length === 0));
   await cut(pupil, 1);
+  await shows(teacher, 20);
+  await press(teacher.page, 'History');
+  await teacher.page.locator('.history-when', { hasText: /69,?990 characters deleted/ }).waitFor();
+  await press(teacher.page, 'Erase the history');
+  await press(teacher.page.getByRole('dialog', { name: 'Erase the history' }), 'Remove for good');
   await shows(teacher, 70_020);
   await saved(pupil.page);
   await pupil.page.locator('#show-full').waitFor({ state: 'hidden' });
-
-  await cut(pupil, 1);
-  await until('the history goes on', async () => {
-    await pupil.page.evaluate(() => void globalThis.inkmesh.editor.commands.insertContent('x'));
-    return /"deleted":[1-9]/.test(await historyOf(`yjs:${ann.prefix}essay`));
-  });
 });
 
 it('"Remove for good" reaches the file of a photo and its earlier versions, and Delete the title in the list', async () => {

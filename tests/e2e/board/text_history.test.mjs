@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import path from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
 import { launch, watch } from '../support/browser.mjs';
+import { projectRoot } from '../support/cluster.mjs';
 import { assertAccessible, rename, saved } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 import { invite, makeLink, post, startWithSignIn } from '../support/sign_in.mjs';
@@ -50,7 +52,6 @@ const press = (within, name) => within.getByRole('button', { name, exact: true }
 const editLink = (room) => makeLink(node, lee.token, { room, right: 'write' });
 const write = (page, html) => page.evaluate((content) => void globalThis.inkmesh.editor.commands.setContent(content), html);
 const shows = (page, html) => page.waitForFunction((wanted) => globalThis.inkmesh.editor.getHTML() === wanted, html);
-const isConnected = (page) => page.waitForFunction(() => globalThis.inkmesh.subscription.state === 'live');
 
 async function replaceAll(page) {
   await page.getByRole('textbox', { name: 'Text' }).click();
@@ -66,6 +67,7 @@ async function goBackTo(page, words, isEarlier = false) {
   const slider = history.locator('input[type=range]'); // it is hidden while there is one version
   await until(`a version with ${words}`, async () => {
     await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+    await history.locator('.prose:not([aria-busy])').waitFor({ state: 'attached' });
     const isAllowed = !isEarlier || (await slider.evaluate(({ value, max }) => value !== max));
     if (isAllowed && (await history.getByRole('document').textContent()).includes(words)) return true;
     await slider.press((await slider.inputValue()) === '0' ? 'End' : 'ArrowLeft');
@@ -74,13 +76,11 @@ async function goBackTo(page, words, isEarlier = false) {
   return history;
 }
 
-/** Rescued words are the newest version until a page has recorded today's text again, and the view follows the newest one. */
 const restore = async (page, words) => press(await goBackTo(page, words, true), 'Back to how it was');
 
-/** Writes a text with a token that has no right on its channel, as links had before texts had a history. */
-async function writeUnrecorded(room) {
-  const page = await open(pupil, room, cluster.issuer.token({}, { sub: null, rooms: { [room]: 'write' } }));
-  await page.getByRole('button', { name: 'History' }).waitFor({ state: 'hidden' });
+/** Writes a text with a token that has no right but that on its room. */
+async function writeAsGuest(room) {
+  const page = await open(pupil, room, cluster.issuer.token({}, { sub: null, name: 'Tom', rooms: { [room]: 'write' } }));
   await write(page, TASK);
   await rename(page, 'Streets');
   await saved(page);
@@ -89,9 +89,8 @@ async function writeUnrecorded(room) {
 
 it('a pupil replaces an old text and leaves; its owner goes back, and can undo that', async () => {
   const room = `${lee.prefix}7b/街`;
-  await writeUnrecorded(room);
+  await writeAsGuest(room);
   const his = await open(pupil, room, await editLink(room));
-  await isConnected(his);
   await replaceAll(his);
   await rename(his, 'lol');
   await saved(his);
@@ -120,40 +119,82 @@ it('a pupil replaces an old text and leaves; its owner goes back, and can undo t
   await history.locator('.history-when').getByRole('img', { name: 'Signed in' }).waitFor();
 });
 
-it('what a pupil deletes without a connection reaches the history at his next visit', async () => {
-  const room = `a ${'long '.repeat(30)}name`;
-  const link = cluster.issuer.token({ 'yjs:::*': 'write' }, { sub: null, rooms: { [room]: 'write' } });
-  const his = await open(pupil, room, link);
-  await his.routeWebSocket(/\/ws$/, (socket) => socket.close());
-  await his.route(/\/channels\//, (route) => route.abort());
-  await his.reload();
-  await saved(his);
-  await write(his, TASK);
+it('after his deletion of everything has been taken back, his undo adds nothing', async () => {
+  const room = `${lee.prefix}twice`;
+  const [hers, his] = [await open(teacher, room), await open(pupil, room, await editLink(room))];
+  await write(hers, TASK);
+  await shows(his, TASK);
   await replaceAll(his);
-  await his.waitForFunction(() => globalThis.inkmesh.client.state.waiting > 0 && globalThis.inkmesh.client.state.unkept === 0);
-  await his.close();
-  await goBackTo(await open(pupil, room, link), 'your street');
+  await saved(his);
+  await restore(hers, 'your street');
+  await shows(his, TASK);
+  for (const key of ['Control+z', 'Control+z', 'Control+Shift+z']) await his.keyboard.press(key);
+  await his.keyboard.press('Control+End');
+  await his.keyboard.type('!');
+  await shows(hers, TASK.replace('sentences.', 'sentences.!'));
 });
 
-it('offline writing stays in its paragraph after going back, or is in the history if that was deleted', async () => {
+it('versions that pages of 1.0.0 have recorded can be read and restored', async () => {
+  const room = `${lee.prefix}recorded`;
+  const token = cluster.issuer.token({ [`yjs:${room}`]: 'write' });
+  for (const data of JSON.parse(await readFile(path.join(projectRoot, 'web/test/support/recorded_versions.json'), 'utf8')))
+    assert.equal((await post(`${node.http}/channels/yjs:${room}/strokes`, token, { data })).status, 201);
+  const page = await open(teacher, room);
+  await write(page, TASK);
+  await saved(page);
+  const history = await goBackTo(page, 'does not mind');
+  await history.locator('.history-when', { hasText: /Mia.*22 characters added/ }).waitFor();
+  await press(history, 'Back to how it was');
+  await shows(page, '<p>The fox jumps over the dog.</p><p>The dog does not mind.</p>');
+});
+
+it('an erased password does not return from the copy of the device on which it was typed', async () => {
+  const room = `${lee.prefix}password`;
+  const link = await editLink(room);
+  let his = await open(pupil, room, link);
+  await write(his, '<p>Task</p><p></p>');
+  await his.getByRole('textbox', { name: 'Text' }).press('Control+End');
+  // The page ends before it has noted that its edits are saved.
+  await his.evaluate(() => (IDBObjectStore.prototype.delete = IDBObjectStore.prototype.get));
+  await his.keyboard.type('correct horse battery');
+  await saved(his);
+  await his.close();
+
+  const hers = await open(teacher, room);
+  await replaceAll(hers);
+  await press(await goBackTo(hers, 'horse'), 'Erase the history');
+  await press(hers.getByRole('dialog', { name: 'Erase the history' }), 'Remove for good');
+  await hers.getByRole('dialog', { name: 'History', exact: true }).waitFor({ state: 'detached' });
+
+  his = await open(pupil, room, link);
+  await shows(his, '<p>x</p>');
+  await his.getByRole('textbox', { name: 'Text' }).press('Control+End');
+  await his.keyboard.type('y');
+  await shows(hers, '<p>xy</p>');
+  const history = await goBackTo(hers, 'xy');
+  assert.deepEqual(await history.locator('.history-people li').allTextContents(), ['Ms Lee']);
+  assert.equal(await history.getByRole('slider').getAttribute('max'), '1');
+  await history.getByRole('slider').press('Home');
+  await history.getByRole('document').getByText('x', { exact: true }).waitFor();
+});
+
+it('offline writing stays in its paragraph after going back, or becomes one of its own if that was deleted', async () => {
   const room = `${lee.prefix}offline`;
   const link = await editLink(room);
   const hers = await open(teacher, room);
-  await isConnected(hers);
   await write(hers, '<p>Task: your street.</p><p>Mia: it is long.</p><p>Tom: we have a shop.</p>');
   const his = await open(pupil, room, link);
   const writeOffline = async (after, words) => {
     await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
-    await his.evaluate(() => (globalThis.inkmesh.subscription.state = 'waiting')); // so that it records nothing either
     await his.evaluate(([text, more]) => {
       const { editor } = globalThis.inkmesh;
       editor.commands.insertContentAt(editor.$nodes('paragraph').find(({ textContent }) => textContent.includes(text)).to - 1, more);
     }, [after, words]);
   };
-  await press(await goBackTo(hers, 'shop'), 'Close');
-  await hers.evaluate(() => globalThis.inkmesh.editor.commands.insertContentAt(19, '<p>JUNK</p>'));
-  await hers.evaluate(() => globalThis.inkmesh.editor.chain().focus('end').insertContent(' JUNK').run());
-  await his.getByText('shop. JUNK').waitFor();
+  await his.getByText('shop').waitFor();
+  await his.evaluate(() => globalThis.inkmesh.editor.commands.insertContentAt(19, '<p>JUNK</p>'));
+  await his.evaluate(() => globalThis.inkmesh.editor.chain().focus('end').insertContent(' JUNK').run());
+  await hers.getByText('shop. JUNK').waitFor();
   await writeOffline('Mia', ' Very.');
   await restore(hers, 'street.Mia');
   await saved(hers);
@@ -166,21 +207,17 @@ it('offline writing stays in its paragraph after going back, or is in the histor
   await replaceAll(hers);
   await saved(hers);
   await his.reload();
-  await his.getByText('Somebody deleted what you wrote.').waitFor();
+  await his.getByText('Somebody deleted a paragraph').waitFor();
   await press(his.locator('.history-notice'), 'Close');
-  await isConnected(his);
-  await his.waitForFunction(() => globalThis.inkmesh.client.state.waiting === 0);
-  await restore(hers, 'shop. And a baker.');
+  await hers.getByText('And a baker.', { exact: true }).waitFor();
 
-  await his.getByText('And a baker.').waitFor();
-  await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
-  await his.getByText('And a baker.').click();
-  await his.keyboard.type('Hm');
+  await his.evaluate(() => globalThis.inkmesh.editor.commands.setContent('<p>Task</p><p>Tom</p>'));
+  await hers.getByText('Tom').waitFor();
+  await writeOffline('Tom', 'my');
   await replaceAll(hers);
   await saved(hers);
   await his.evaluate(() => globalThis.inkmesh.provider.connect());
-  await his.getByText('Tom').waitFor({ state: 'detached' });
-  await goBackTo(hers, 'Hm');
+  await hers.getByText('my', { exact: true }).waitFor();
 });
 
 it('an edit is saved that is sent while the page still looks for unsaved ones, before its token', async () => {
@@ -194,7 +231,7 @@ it('an edit is saved that is sent while the page still looks for unsaved ones, b
   await shows(await open(pupil, `${lee.prefix}early`, await editLink(`${lee.prefix}early`)), '<p>early</p>');
 });
 
-it('a full history does not lock a text: its owner erases it, and with it a password', async () => {
+it('a full channel does not lock a text: its owner erases the history, and with it a password', async () => {
   const room = `${lee.prefix}full`;
   const link = await editLink(room);
   const [hers, his] = [await open(teacher, room), await open(pupil, room, link)];
@@ -209,7 +246,8 @@ it('a full history does not lock a text: its owner erases it, and with it a pass
   await hers.keyboard.press('Escape');
 
   let op = 0;
-  const junk = (bytes) => post(`${node.http}/channels/yjs:${room}/strokes`, link, { client: 'script', op: ++op, data: 'x'.repeat(bytes) });
+  const token = cluster.issuer.token({ [`yjs:${room}`]: 'write' });
+  const junk = (bytes) => post(`${node.http}/channels/yjs:${room}/strokes`, token, { client: 'script', op: ++op, data: { versionPart: 'x'.repeat(bytes) } });
   for (let bytes = 2 ** 15; bytes >= 1; bytes /= 8) while ((await junk(bytes)).status === 201);
   const today = `<p>x${randomBytes(500).toString('hex')}</p>`;
   await write(hers, today);
@@ -218,21 +256,8 @@ it('a full history does not lock a text: its owner erases it, and with it a pass
   await shows(his, today);
   await saved(hers);
   const erased = await goBackTo(hers, today.slice(3, 40));
-  assert.equal(await erased.locator('input[type=range]').getAttribute('max'), '0');
-});
-
-it('the last writer who leaves takes deleted text out of the live strokes', async () => {
-  const room = `${lee.prefix}leaving`;
-  const page = await open(teacher, room);
-  await isConnected(page);
-  await write(page, `${TASK}<p>Keep this. Not this sentence, though.</p>`);
-  await write(page, `${TASK}<p>Keep this.</p>`);
-  await goBackTo(page, 'Not this');
-  await page.close({ runBeforeUnload: true });
-  await until('only a keyframe is live', async () => {
-    const answer = await fetch(`${node.http}/channels/yjs:${room}/strokes?last=100&plain=1`, { headers: { authorization: `Bearer ${lee.token}` } });
-    return (await answer.json()).strokes.filter(({ data }) => data).length === 1;
-  });
+  await erased.getByRole('slider').press('Home');
+  await erased.getByRole('document').getByText('x', { exact: true }).waitFor();
 });
 
 it('only the teacher has the mark, and her pens down hold for a pupil who comes later', async () => {
@@ -245,7 +270,7 @@ it('only the teacher has the mark, and her pens down hold for a pupil who comes 
   await his.getByText('You can only watch').waitFor();
   await his.locator('.ProseMirror[contenteditable=false]').waitFor();
   await hers.locator('.ProseMirror[contenteditable=true]').waitFor();
-  await his.evaluate(() => globalThis.inkmesh.provider.awareness.setLocalStateField('user', { name: 'Ms Lee', user: 'Ms Lee' }));
+  await his.evaluate(() => globalThis.inkmesh.provider.awareness.setLocalState({ user: { name: 'Ms Lee', user: 'Ms Lee' }, inkmeshUser: 'Ms Lee' }));
   await hers.click('#avatars');
   const rows = hers.locator('#list li', { hasText: 'Ms Lee' });
   const marked = rows.filter({ has: hers.getByRole('img', { name: 'Signed in' }) });
@@ -260,6 +285,31 @@ it('only the teacher has the mark, and her pens down hold for a pupil who comes 
   await hers.waitForFunction(() => document.title.startsWith('Late'));
   await replaceAll(his);
   await shows(hers, '<p>x</p>');
+});
+
+it('the owner sees who views her text', async () => {
+  const room = `${lee.prefix}viewed`;
+  const hers = await open(teacher, room);
+  const his = await pupil.newPage();
+  await his.goto(`${node.http}/text?room=${room}#token=${await makeLink(node, lee.token, { room, right: 'read' })}`);
+  for (const page of [hers, his]) await page.getByRole('button', { name: 'People here: 2' }).waitFor();
+  await his.close();
+  await hers.getByRole('button', { name: 'People here: 1' }).waitFor();
+});
+
+it('a title and words that look like markup are text in a download', async () => {
+  const page = await open(teacher, `${lee.prefix}markup`);
+  const words = '# </title><img src=x> &amp;';
+  await rename(page, words);
+  await page.evaluate((text) => void globalThis.inkmesh.editor.commands.insertContent({ type: 'text', text }), words);
+  const downloaded = async (format) => {
+    await press(page, 'Download');
+    const [file] = await Promise.all([page.waitForEvent('download'), press(page, format)]);
+    return readFile(await file.path(), 'utf8');
+  };
+  assert.equal(await downloaded('Markdown'), '\\# &lt;/title&gt;&lt;img src=x&gt; &amp;amp;\n');
+  await page.setContent(await downloaded('HTML'));
+  assert.deepEqual([await page.title(), await page.textContent('p'), await page.locator('img').count()], [words, words, 0]);
 });
 
 it('each block has its own direction, also in a download, and the document stores none', async () => {

@@ -26,7 +26,7 @@ export function sizeInWords(bytes, language) {
 export function fullInWords({ limit }, { mayMakeRoom, isText }, texts, language) {
   if (limit === undefined) return { why: texts.fullServer, advice: texts.tellAdministrator, mayMakeRoom: false };
   const why = texts.fullDrawing.replace('{n}', sizeInWords(limit, language));
-  const advice = [isText && texts.shortenText, !mayMakeRoom && texts.tellOwner].filter(Boolean).join(' ');
+  const advice = [isText && texts.deletedTakesRoom, !mayMakeRoom && texts.tellOwner].filter(Boolean).join(' ');
   return { why, advice, mayMakeRoom };
 }
 

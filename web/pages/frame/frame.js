@@ -50,6 +50,8 @@ const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubl
  * @property {[]} disconnect The person has signed out or left, so the token must not be used any more.
  */
 
+/** @typedef {{channel: string, frozen: boolean, on: (event: 'frozen', listener: () => void) => unknown}} Freezable */
+
 export class Frame {
   header;
   people;
@@ -57,6 +59,8 @@ export class Frame {
   visit;
   /** This person's name and colour. */
   look;
+  /** Her id as others see it, if she has signed in. @type {string | undefined} */
+  user;
   /** Empty if there is none. */
   title = '';
   /** The pens are down for this person. The editor takes no input, and what is not saved yet waits. */
@@ -70,7 +74,7 @@ export class Frame {
   unsaved = () => [];
   texts;
   #pens;
-  /** Tells whether the drawing is frozen. @type {import('../../packages/client/subscription.js').Subscription | undefined} */
+  /** @type {Freezable | undefined} */
   #subscription;
   #fullPanel;
   /** Why the changes that wait have found no room. @type {import('../common/full_words.js').Full | undefined} */
@@ -122,6 +126,7 @@ export class Frame {
       },
     });
     this.look = ownLook(claims);
+    this.user = claims.sub;
     this.visit = new Visit(place);
     this.people = new PeoplePanel(texts, {
       name: claims.name ? undefined : this.look.name,
@@ -241,7 +246,7 @@ export class Frame {
   /**
    * Shows "Pens down" while the drawing is frozen.
    *
-   * @param {import('../../packages/client/subscription.js').Subscription} subscription
+   * @param {Freezable} subscription
    * @param {import('./old_pens.js').OldPens} old
    */
   followPens(subscription, old) {

@@ -6,6 +6,12 @@ import { callNodes } from '../common/calls.js';
 import { fullInReason } from '../common/full_words.js';
 
 const RETRY_MS = 3_000; // each attempt sends all unsaved edits
+const CHECK_MS = 100;
+
+/** @typedef {import('@hocuspocus/provider').HocuspocusProvider} Provider */
+
+/** Those whose last edits nodes have refused. @type {WeakSet<Provider>} */
+const refused = new WeakSet();
 
 /**
  * This page's edits from a clock on, without deleted content. The document keeps that for undo, so a paste that was too large would
@@ -21,11 +27,30 @@ function withoutDeleted(doc, clock) {
   return Y.encodeStateAsUpdate(copy, Y.encodeStateVector(known));
 }
 
+/** @param {Provider} provider @param {Uint8Array} update */
+async function post(provider, update) {
+  const options = { token: await provider.getToken(), body: /** @type {BodyInit} */ (update), patienceMs: 0 };
+  await callNodes('POST', pathOf({ kind: 'text', name: provider.configuration.name }), options);
+}
+
+/** @param {Y.Doc} doc */
+const deletionsOf = (doc) => Y.encodeStateAsUpdate(doc, Y.encodeStateVector(doc));
+
+/** Resolves when nodes have all that this page has deleted, also in a full text. @param {Provider} provider @param {AbortSignal} signal */
+export async function storeDeletions(provider, signal) {
+  while (!provider.synced || provider.unsyncedChanges > 0) {
+    if (refused.has(provider)) return post(provider, deletionsOf(provider.document));
+    await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
+    signal.throwIfAborted();
+  }
+  return undefined;
+}
+
 /**
  * Reports when there is no room, and gets deletions stored meanwhile. The provider sends them together with the additions, and both are
  * refused. So they go over HTTP, which does not disturb the provider's count of unsaved changes.
  *
- * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
+ * @param {Provider} provider
  * @param {(full: import('../common/full_words.js').Full | undefined, isRefused: boolean) => void} report Called after each
  *     refusal, and when all is saved.
  */
@@ -33,28 +58,23 @@ export function watchFull(provider, report) {
   const { document: doc, configuration } = provider;
   const socket = configuration.websocketProvider;
   const { delay } = socket.configuration;
-  let isRefused = false;
   let isSending = false;
   /** This page's clock when all was saved. */
   let savedClock = 0;
   let hasDeletedUnsaved = false;
 
-  /** @param {boolean} isRefusal @param {import('../common/full_words.js').Full} [full] */
-  const set = (isRefusal, full) => {
-    isRefused = isRefusal;
+  /** @param {boolean} isRefused @param {import('../common/full_words.js').Full} [full] */
+  const set = (isRefused, full) => {
+    if (isRefused) refused.add(provider);
+    else refused.delete(provider);
     socket.setConfiguration({ delay: isRefused ? RETRY_MS : delay });
     report(full, isRefused);
-  };
-  /** @param {Uint8Array} update */
-  const post = async (update) => {
-    const options = { token: await provider.getToken(), body: /** @type {BodyInit} */ (update), patienceMs: 0 };
-    await callNodes('POST', pathOf({ kind: 'text', name: configuration.name }), options);
   };
   const sendDeletions = async () => {
     isSending = true;
     try {
-      await post(Y.encodeStateAsUpdate(doc, Y.encodeStateVector(doc)));
-      if (hasDeletedUnsaved) await post(withoutDeleted(doc, savedClock));
+      await post(provider, deletionsOf(doc));
+      if (hasDeletedUnsaved) await post(provider, withoutDeleted(doc, savedClock));
     } catch {
       // The next refusal tries again.
     }
@@ -64,7 +84,7 @@ export function watchFull(provider, report) {
     if (!provider.synced || provider.unsyncedChanges > 0) return;
     savedClock = Y.getState(doc.store, doc.clientID);
     hasDeletedUnsaved = false;
-    if (isRefused) set(false);
+    if (refused.has(provider)) set(false);
   };
 
   doc.on('update', (_, __, ___, { deleteSet }) => {

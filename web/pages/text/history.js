@@ -3,9 +3,8 @@ import { ySyncPluginKey, yUndoPluginKey } from '@tiptap/y-tiptap';
 import { iconButton } from '../common/dom.js';
 import { language } from '../common/texts.js';
 import { showUndoNotice } from '../history/undo_notice.js';
-import { deletedNotice } from './deleted_notice.js';
-import { recordVersions } from './recording.js';
-import { restoreFragment } from './restore.js';
+import { forgetRestoredDeletions, restoreFragment } from './restore.js';
+import { HistoryCalls } from './versions/calls.js';
 
 /**
  * @typedef {object} TextParts
@@ -13,67 +12,72 @@ import { restoreFragment } from './restore.js';
  * @property {import('@tiptap/core').Editor} editor
  * @property {import('@hocuspocus/provider').HocuspocusProvider} provider
  * @property {import('yjs').Map<unknown>} facts It has the title.
- * @property {import('../../packages/client/inkmesh_client.js').InkmeshClient} client
- * @property {import('../../packages/client/subscription.js').Subscription} subscription
- * @property {Awaited<ReturnType<typeof import('./saving.js').openCopy>>} copy
+ * @property {import('./room.js').Room} room
  */
 
 /** @param {import('../common/texts.js').Texts} texts @param {TextParts} parts */
-export function keepHistory(texts, parts) {
-  const { frame, editor, facts, client, subscription } = parts;
+export function offerHistory(texts, { frame, editor, provider, facts, room }) {
   const { credential } = frame;
-  const { channel } = subscription;
-  const showDeleted = deletedNotice(texts, () => open());
-  const recordNow = recordVersions(parts, showDeleted);
+  const calls = new HistoryCalls(provider.configuration.name, credential);
+  const { undoManager } = yUndoPluginKey.getState(editor.state);
+  forgetRestoredDeletions(undoManager, facts);
+
+  /** For the notice after going back, which claims success only once that is saved. @type {any} */
+  const drawing = {
+    client: {
+      get state() {
+        return { waiting: provider.synced ? provider.unsyncedChanges : 1 };
+      },
+      on(/** @type {string} */ event, /** @type {() => void} */ listener) {
+        const events = event === 'state' ? ['unsyncedChanges', 'synced'] : [];
+        for (const name of events) provider.on(name, listener);
+        return () => events.forEach((name) => provider.off(name, listener));
+      },
+    },
+  };
 
   /** One edit for undo, with the title. @param {import('./versions/content.js').Content} content */
   const restore = ({ title, doc }) => {
     if (!editor.isEditable) return;
-    const { undoManager } = yUndoPluginKey.getState(editor.state);
-    recordNow();
     undoManager.addToScope(facts); // it tracks only the editor's origin, so renaming stays outside of undo
     undoManager.stopCapturing();
     const { captureTimeout, undoStack } = undoManager;
     const depth = undoStack.length;
     undoManager.captureTimeout = Infinity; // a long text takes longer than that
-    restoreFragment(ySyncPluginKey.getState(editor.state).type, doc);
+    restoreFragment(ySyncPluginKey.getState(editor.state).type, doc, facts);
     if (title !== frame.title) facts.doc.transact(() => facts.set('title', title), ySyncPluginKey);
     undoManager.captureTimeout = captureTimeout;
     undoManager.stopCapturing();
-    recordNow();
     editor.commands.focus('start');
     if (undoManager.undoStack.length === depth) return;
-    const hide = showUndoNotice(texts, () => editor.chain().focus().undo().run(), { frame });
+    const hide = showUndoNotice(texts, () => editor.chain().focus().undo().run(), { frame, drawing });
     undoManager.once('stack-item-added', hide); // a later edit, or the redo item of an undo
   };
 
   const erase = async () => {
-    const { eraseHistory } = await import('./versions/text_erase.js');
-    recordNow(); // otherwise a version that is based on the erased ones could follow
-    return eraseHistory(texts, { client, channel, token: () => credential.strongest() });
+    const { eraseHistory } = await import('./versions/erase.js');
+    return eraseHistory(texts, provider, calls);
   };
   frame.offerRoom(erase);
 
-  /** @type {import('./versions/text.js').TextHistory | undefined} */
+  /** @type {import('./versions/view.js').TextHistory | undefined} */
   let view;
   const open = async () => {
-    const { TextHistory } = await import('./versions/text.js');
+    const { TextHistory } = await import('./versions/view.js');
     if (view && !view.isClosed) return;
-    recordNow();
-    const { title, unsaved, makeRoom } = frame;
+    const { title, makeRoom } = frame;
     const readOnly = frame.links.mayWrite === false;
     view = new TextHistory(
-      { client, channel, subscription, credential, frame, title, unsaved, texts, language, readOnly },
-      { schema: editor.schema, restore, erase: makeRoom },
+      { subscription: room, frame, title, texts, language, readOnly },
+      { schema: editor.schema, provider, calls, restore, erase: makeRoom },
     );
   };
-  const button = iconButton('history', texts.history, { onclick: open });
+  const button = iconButton('history', texts.history, { onclick: open, hidden: frame.isReadOnly });
   frame.header.actions.append(button);
-  const showButton = () => {
-    button.hidden = frame.isReadOnly || ['stopped', 'refused'].includes(client.state.phase);
-    if (button.hidden) view?.close();
-  };
-  client.on('state', showButton);
-  frame.on('readOnly', showButton);
-  button.hidden = frame.isReadOnly;
+  frame.on('readOnly', (isReadOnly) => {
+    button.hidden = isReadOnly;
+    if (isReadOnly) view?.close();
+  });
+  frame.on('disconnect', () => view?.close());
+  provider.on('authenticationFailed', () => view?.close());
 }

@@ -3,7 +3,6 @@ import { HocuspocusProvider } from '@hocuspocus/provider';
 import { Editor } from '@tiptap/core';
 import Collaboration from '@tiptap/extension-collaboration';
 import CollaborationCaret from '@tiptap/extension-collaboration-caret';
-import { Markdown } from '@tiptap/markdown';
 import StarterKit from '@tiptap/starter-kit';
 import * as Y from 'yjs';
 import { linkTo } from '../list/links.js';
@@ -20,13 +19,14 @@ import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { lastView, setLastView } from '../common/views.js';
 import { watchBlocked } from './blocked.js';
-import { openChannel } from './channel.js';
+import { keepUnseenWords } from './deleted_notice.js';
 import { OWN_DIRECTION, caretOf } from './direction.js';
 import { download, fileOf, fileOfUpdates } from './download.js';
-import { keepHistory } from './history.js';
+import { offerHistory } from './history.js';
 import { showNodes } from './nodes.js';
 import { OtherCopies, databaseOf, holdCopy } from './other_copies.js';
 import { showPeople } from './people.js';
+import { Room } from './room.js';
 import { Route } from './route.js';
 import { openCopy, watchSaving } from './saving.js';
 
@@ -79,7 +79,8 @@ const token = async () => {
 };
 const socketOptions = { ...RECONNECT, WebSocketPolyfill: Socket };
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...socketOptions });
-const channel = openChannel(room, frame, { discover: homeAddress(), stay, copy, WebSocket: Socket });
+const status = new Room(provider);
+keepUnseenWords(texts, provider, copy);
 route.follow(provider);
 watchBlocked(provider, (isBlocked) => frame.showBlocked(isBlocked));
 frame.on('reconnect', () => provider.connect());
@@ -95,7 +96,6 @@ const editor = new Editor({
     StarterKit.configure({ undoRedo: false, ...OWN_DIRECTION }), // Yjs undoes only this person's changes
     Collaboration.configure({ document: doc }),
     CollaborationCaret.configure({ provider, user: frame.look, render: caretOf }),
-    Markdown,
   ],
 });
 
@@ -142,13 +142,8 @@ function showEditable() {
 frame.on('watching', showEditable);
 /** @type {import('../common/mark.js').PageState} */
 let saving;
-/** Yjs cannot say that parts may be missing, but the room's channel is stored on the same nodes. */
-function showState() {
-  const { state, complete } = channel.subscription;
-  frame.showState({ ...saving, isIncomplete: state === 'live' && !complete });
-}
-channel.subscription.on('state', showState);
-channel.subscription.on('live', showState);
+const showState = () => frame.showState({ ...saving, isIncomplete: provider.synced && !status.complete });
+status.on('state', showState);
 watchSaving(provider, { copy, isUnsaved, isGuest: credential.listed !== undefined, noteUnsaved }, (state) => {
   saving = state;
   showState();
@@ -169,10 +164,10 @@ frame.on('rename', (title) => facts.set('title', title));
 frame.on('look', (look) => editor.commands.updateUser(look));
 frame.on('done', () => editor.commands.focus());
 
-frame.followPens(channel.subscription, oldPensOfText(facts));
+frame.followPens(status, oldPensOfText(facts));
 
-showPeople(frame, provider, channel);
-keepHistory(texts, { frame, editor, provider, facts, copy, ...channel });
+showPeople(frame, provider, status);
+offerHistory(texts, { frame, editor, provider, facts, room: status });
 
 // Updates of Yjs have no time, so writers note it in the document.
 doc.on('update', (_, origin, __, { beforeState, afterState }) => {
@@ -200,7 +195,11 @@ const formats = {
   redo: () => editor.chain().focus().redo().run(),
 };
 const tools = [...$('formats').querySelectorAll('button')];
-for (const tool of tools) {
+const toolNames = [...texts.formats, texts.undo, texts.redo];
+$('tools').setAttribute('aria-label', texts.tools);
+for (const [i, tool] of tools.entries()) {
+  tool.setAttribute('aria-label', toolNames[i]);
+  tool.title = `${toolNames[i]} (${tool.dataset.keys})`;
   tool.addEventListener('pointerdown', (event) => event.preventDefault()); // the selection stays
   tool.addEventListener('click', formats[tool.dataset.format ?? '']);
 }
@@ -230,4 +229,4 @@ addEventListener('beforeprint', () => {
 void showNodes($('nodes'), () => route.node);
 
 /** For browser tests. */
-Object.assign(globalThis, { inkmesh: { doc, editor, provider, proxyUser, ...channel } });
+Object.assign(globalThis, { inkmesh: { doc, editor, provider, proxyUser } });

@@ -12,7 +12,7 @@ import { OWNER, UNSAVED } from './saving.js';
  * @property {string} [identity] Undefined for the copy that all guests have shared in release 1.0.0.
  * @property {boolean} isUnsaved
  * @property {Uint8Array[]} updates
- * @property {[key: IDBValidKey, value: unknown][]} records The others, of saving.js and channel.js.
+ * @property {[key: IDBValidKey, value: unknown][]} records The others.
  */
 
 /** @param {string} room @param {string} identity */
@@ -90,10 +90,7 @@ export class OtherCopies {
     const copies = (await Promise.all(names.filter(isNear).map((name) => read(room, name)))).filter(Boolean);
     // A page that ends just after its last edit was saved has no time to clear the flag.
     const known = Y.snapshot(this.#copy.doc);
-    for (const one of copies)
-      one.isUnsaved &&=
-        one.records.some(([key]) => key[0] === 'version') ||
-        !Y.snapshotContainsUpdate(known, Y.mergeUpdates(one.updates));
+    for (const one of copies) one.isUnsaved &&= !Y.snapshotContainsUpdate(known, Y.mergeUpdates(one.updates));
     const { held = [] } = (await navigator.locks?.query()) ?? {};
     const isUnused = (/** @type {StoredCopy} */ one) =>
       !one.isUnsaved && !held.some(({ name }) => name === one.database);

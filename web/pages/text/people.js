@@ -1,48 +1,38 @@
-// Who is in a text. Pages write Yjs awareness themselves, so only the presence of the room's channel can say who has signed in.
-
-/** @typedef {import('../frame/people_panel.js').Person} Person */
+// Who is in a text, by Yjs awareness. Nodes replace `inkmeshUser: true` by the user of the token, and any false claim by null. They drop a
+// viewer's state, and pass on her name as `inkmeshViewer`.
 
 /**
- * Those who have signed in, as nodes list them, and everybody else who has a cursor.
- *
- * @param {{id: number, states: Map<number, any>}} awareness `id`: this page's.
- * @param {{client: string, present: import('../../packages/client/subscription.js').Person[]}} channel `client`: this page's.
- * @returns {Person[]}
+ * @param {{clientID: number, states: Map<number, any>}} awareness
+ * @param {string | undefined} ownUser
+ * @returns {import('../frame/people_panel.js').Person[]}
  */
-export function peopleIn({ id: ownId, states }, { client: ownClient, present }) {
-  const signedIn = new Map(present.filter(({ user }) => user !== undefined).map((one) => [one.client, one]));
-  const unmatched = new Set(signedIn.keys());
-  // A guest can name somebody's client too. Only one cursor is taken for hers, so he is still listed, and without a mark.
-  const others = [...states].filter(([, { user, client }]) => user && !unmatched.delete(client));
-  return [
-    ...[...signedIn.values()].map((person) => ({ ...person, isSelf: person.client === ownClient })),
-    ...others.map(([id, { user }]) => ({ client: `${id}`, name: user.name, color: user.color, isSelf: id === ownId })),
-  ];
+export function peopleIn({ clientID, states }, ownUser) {
+  const people = [...states].flatMap(([id, { user: look, inkmeshUser, inkmeshViewer: viewer }]) => {
+    const { name, color } = look ?? viewer ?? {};
+    const [client, isSelf] = [`${look ? id : viewer?.client}`, id === clientID];
+    const user = typeof inkmeshUser === 'string' ? inkmeshUser : isSelf ? ownUser : undefined;
+    // A viewer is listed twice for herself, and for some seconds after she has reconnected.
+    const isRepeated = !look && states.has(viewer?.client);
+    return (look || viewer) && !isRepeated ? [{ client, name, color, user, isSelf }] : [];
+  });
+  return people.filter(
+    (one, i) => people.findIndex(({ client, user }) => client === one.client && user === one.user) === i,
+  );
 }
 
 /**
  * @param {import('../frame/frame.js').Frame} frame
  * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
- * @param {ReturnType<typeof import('./channel.js').openChannel>} channel
+ * @param {import('./room.js').Room} room
  */
-export function showPeople(frame, { awareness }, { client, subscription }) {
-  let shown = '';
+export function showPeople(frame, { awareness }, room) {
   const show = () => {
-    const cursors = { id: awareness.clientID, states: awareness.getStates() };
-    const present = subscription.state === 'live' ? subscription.present : [];
-    const people = peopleIn(cursors, { client: client.client, present });
+    const people = peopleIn(awareness, frame.user);
     // Awareness changes with each move of a cursor.
-    const text = JSON.stringify(people);
-    if (text !== shown) frame.people.show(people);
-    shown = text;
+    if (JSON.stringify(people) !== JSON.stringify(room.present)) frame.people.show((room.present = people));
   };
-  client.on('state', ({ phase }) => {
-    if (phase === 'connected' && awareness.getLocalState()?.client !== client.client)
-      awareness.setLocalStateField('client', client.client);
-  });
+  awareness.setLocalStateField('inkmeshUser', true);
   awareness.on('change', show);
-  subscription.on('presence', show);
-  subscription.on('state', show);
   show();
   frame.on('goTo', ({ name }) => {
     const labels = [...document.querySelectorAll('.collaboration-carets__label')];

@@ -15,12 +15,34 @@ const COMPARISONS_MAX = 2 ** 16;
 /** Words, and each other character. Scripts without spaces count by character. @param {string} text */
 const tokensOf = (text) => text.match(/[\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Arabic}\d]+|./gsu) ?? [];
 
-/** @param {Y.XmlFragment} fragment @param {Node} doc */
-export function restoreFragment(fragment, doc) {
+/** The field of a text's facts that changes whenever going back adds something. */
+const RESTORED = 'restoredAt';
+
+/** @param {Y.XmlFragment} fragment @param {Node} doc @param {Y.Map<unknown>} facts */
+export function restoreFragment(fragment, doc, facts) {
+  const clock = () => Y.getState(fragment.doc.store, fragment.doc.clientID);
+  const before = clock();
   fragment.doc.transact(() => {
     const { mapping } = initProseMirrorDoc(fragment, doc.type.schema);
     restoreBlocks(fragment, doc, (element) => /** @type {Node} */ (mapping.get(element)));
+    if (clock() > before) facts.set(RESTORED, Date.now()); // a full text takes only deletions
   }, ySyncPluginKey);
+}
+
+/**
+ * Going back adds copies of what was deleted. Undoing those deletions would add it once more, so other pages forget such steps.
+ *
+ * @param {Y.UndoManager} undoManager
+ * @param {Y.Map<unknown>} facts
+ */
+export function forgetRestoredDeletions(undoManager, facts) {
+  facts.observe(({ keysChanged }, { local }) => {
+    if (local || !keysChanged.has(RESTORED)) return;
+    const isHarmless = (/** @type {Y.UndoManager['undoStack'][0]} */ { deletions }) => deletions.clients.size === 0;
+    undoManager.undoStack = undoManager.undoStack.filter(isHarmless);
+    undoManager.redoStack = undoManager.redoStack.filter(isHarmless);
+    undoManager.stopCapturing();
+  });
 }
 
 /** @param {Y.XmlFragment} parent @param {Node} target @param {(element: Y.XmlElement) => Node} nodeOf Today's content. */

@@ -94,13 +94,14 @@ class Copy extends IndexeddbPersistence {
   }
 
   /**
-   * Takes over the content of another copy, and resolves when it is written.
+   * Takes over the content of another copy, and resolves when it is written. It first emits `taking`, with the clocks of its unsaved edits.
    *
    * @param {Uint8Array} update
    * @param {[key: IDBValidKey, value: unknown][]} records
    * @param {unknown} origin Of the Yjs transaction.
    */
   async take(update, records, origin) {
+    this.emit('taking', [update, records.flatMap(([key, clock]) => (key[0] === UNSAVED ? [clock] : []))]);
     const transaction = this.db.transaction(['updates', 'custom'], 'readwrite');
     transaction.objectStore('updates').add(update);
     for (const [key, value] of records) transaction.objectStore('custom').put(value, key);

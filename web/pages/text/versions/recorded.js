@@ -1,14 +1,9 @@
-// The versions of a text as strokes: keyframes with the whole content, and deltas from another version. web/README.md has the format.
-//
-// A version names its base by a hash, as a commit does in Git. So a hostile stroke can add a version, but cannot change one. Yjs updates
-// would not do: a forged update with somebody's next clock makes a document ignore all her real ones.
-import { Inflate, deflateSync, strFromU8, strToU8 } from 'fflate';
+// Reads the versions that pages of release 1.0.0 have recorded as strokes: keyframes with the whole content, and deltas from another
+// version. web/README.md has the format. A version names its base by a hash, so a hostile stroke can add a version, but cannot change one.
+import { Inflate, strFromU8, strToU8 } from 'fflate';
 import { fromBase64, toBase64 } from 'lib0/buffer';
 import { digest } from 'lib0/hash/sha256';
-import { randomClient } from '../../../packages/client/identity.js';
-import { applyDelta, deltaOf } from './text_delta.js';
 
-const PART_LENGTH = 60_000; // a stroke has up to 64 KiB
 const SIZE_MAX = 2 ** 25;
 const PARTS_MAX = 128;
 /** Bounds the time for rebuilding one version: the sum of the sizes from its keyframe on, each with STROKE_COST. */
@@ -16,17 +11,9 @@ const COST_MAX = 2 ** 27;
 const STROKE_COST = 50_000;
 const INFLATE_BYTES = 1_024; // at once, so that a decompression bomb is noticed early
 const CACHED_MAX = 4;
-const NONCE_LENGTH = 6;
 
 /**
  * @typedef {import('../../../packages/history/timeline.js').Stroke} Stroke
- *
- * @typedef {object} Edits What a version's author has done since her last one. Its content also has the changes of others.
- * @property {number} added Characters.
- * @property {number} deleted
- * @property {number} first The index of the first top-level block that she has changed, or -1.
- * @property {number} last
- * @property {boolean} [renamed]
  *
  * @typedef {object} Fields
  * @property {string} delta Its end, if it has `parts`.
@@ -35,10 +22,9 @@ const NONCE_LENGTH = 6;
  * @property {string[]} [parts]
  * @property {string} [base] Missing in a keyframe.
  * @property {string} nonce Gives equal versions different ids.
- * @property {Edits} [edits] Missing if the page has only found this content, and does not know its author.
+ * @property {{added: number, deleted: number}} [edits] Missing if the page has only found this content, and does not know its author.
  *
  * @typedef {Fields & {id: string, stroke: Stroke}} Version
- * @typedef {{id: string, content: string, cost: number}} Base
  */
 
 /** @param {unknown} value */
@@ -51,32 +37,21 @@ const numberOf = (value) => (Number.isInteger(value) ? Math.min(Math.max(value, 
 /** @param {Fields} fields */
 const idOf = ({ delta, size, hash, parts, base, nonce }) => hashOf([delta, size, hash, parts, base, nonce]);
 
-/** Whether a stroke belongs to the history. Applications may keep others in the channel. @param {Stroke} stroke */
-export const isOfHistory = ({ data }) => data?.version !== undefined || data?.versionPart !== undefined;
-
 /**
- * @param {string} content
- * @param {Base | undefined} base Without it, or if its chain is too long, the version is a keyframe.
- * @param {{edits?: Edits, by?: string}} about
- * @returns {(Base & {strokes: object[], bytes: number, isKeyframe: boolean}) | undefined} `strokes`: their data, in the order in which
- *     to publish them. Undefined if the content is too large.
+ * @param {string} base
+ * @param {(string | [start: number, length: number])[]} delta Literals, and ranges of the base. It is not trusted.
+ * @param {number} lengthMax
+ * @throws {Error} If it is no delta, or the result would be too long.
  */
-export function encodeVersion(content, base, { edits, by }) {
-  const bytes = strToU8(JSON.stringify(deltaOf(base?.content ?? '', content)));
-  const size = Math.max(bytes.length, content.length);
-  const cost = (base?.cost ?? 0) + size + STROKE_COST;
-  if (size > SIZE_MAX) return undefined;
-  if (cost > COST_MAX) return encodeVersion(content, undefined, { edits, by });
-  const packed = toBase64(deflateSync(bytes));
-  if (packed.length > PARTS_MAX * PART_LENGTH) return undefined;
-  const pieces = [];
-  for (let at = 0; at < packed.length; at += PART_LENGTH) pieces.push(packed.slice(at, at + PART_LENGTH));
-  const delta = pieces.pop();
-  const parts = pieces.length > 0 ? pieces.map(hashOf) : undefined;
-  const nonce = randomClient().slice(0, NONCE_LENGTH);
-  const version = { delta, size, hash: hashOf(content), parts, base: base?.id, nonce, edits };
-  const strokes = [...pieces.map((versionPart) => ({ versionPart })), { version, by: edits && by }];
-  return { id: idOf(version), content, cost, strokes, bytes: packed.length, isKeyframe: !base };
+function applyDelta(base, delta, lengthMax) {
+  let length = 0;
+  const pieces = delta.map((piece) => {
+    const text = typeof piece === 'string' ? piece : base.slice(piece[0], piece[0] + piece[1]);
+    length += text.length;
+    if (length > lengthMax) throw new RangeError('the version is longer than it says');
+    return text;
+  });
+  return pieces.join('');
 }
 
 /** @param {Stroke} stroke @returns {Version | {id: string, part: string} | undefined} */
@@ -92,15 +67,7 @@ function parse(stroke) {
     parts: Array.isArray(parts) ? parts.slice(0, PARTS_MAX).map(stringOf) : undefined,
     base: stringOf(base),
     nonce: stringOf(nonce),
-    edits: edits
-      ? {
-          added: numberOf(edits.added),
-          deleted: numberOf(edits.deleted),
-          first: edits.first === -1 ? -1 : numberOf(edits.first),
-          last: edits.last === -1 ? -1 : numberOf(edits.last),
-          renamed: edits.renamed === true,
-        }
-      : undefined,
+    edits: edits ? { added: numberOf(edits.added), deleted: numberOf(edits.deleted) } : undefined,
   };
   return { ...fields, id: idOf(fields), stroke };
 }
@@ -128,24 +95,19 @@ export class Versions {
   #parts = new Map();
   /** @type {Map<string, number>} */
   #costs = new Map();
-  /** @type {WeakMap<Stroke, ReturnType<typeof parse>>} */
-  #parsed = new WeakMap();
   /** The contents that were rebuilt last, by id. Undefined for an invalid version. @type {Map<string, string | undefined>} */
   #contents = new Map();
 
-  /** @param {readonly Stroke[]} strokes The earliest first. They replace those of the last call. */
-  set(strokes) {
-    for (const map of [this.#byId, this.#parts, this.#costs]) map.clear();
-    for (const stroke of strokes) {
-      if (!this.#parsed.has(stroke)) this.#parsed.set(stroke, parse(stroke));
-      const found = this.#parsed.get(stroke);
+  /** @param {readonly Stroke[]} strokes The earliest first. */
+  constructor(strokes) {
+    for (const found of strokes.map(parse)) {
       if (found && 'part' in found) this.#parts.set(found.id, found.part);
       else if (found && 'delta' in found && !this.#byId.has(found.id)) this.#byId.set(found.id, found);
     }
     this.list = [...this.#byId.values()].filter((version) => this.#costOf(version) <= COST_MAX);
   }
 
-  /** @param {Version} version Of the list. @returns {Base | undefined} Undefined if it or one of its bases is invalid. */
+  /** @param {Version} version Of the list. @returns {string | undefined} Its content. Undefined if it or one of its bases is invalid. */
   read(version) {
     const { id } = version;
     const { chain, from } = this.#chainOf(version, this.#contents);
@@ -163,7 +125,7 @@ export class Versions {
     }
     this.#contents.set(id, content);
     if (this.#contents.size > CACHED_MAX) this.#contents.delete(this.#contents.keys().next().value);
-    return content === undefined ? undefined : { id, content, cost: this.#costs.get(id) };
+    return content;
   }
 
   /**
