@@ -231,7 +231,7 @@ async function reader() {
   step.push(stroke('ws1~a', 6, { data: undefined, ...removes(3) }));
   const screens = [];
   editor.on('shapes', () => screens.push([...editor.shapes].map(([id, { x }]) => id + x).join(' ')));
-  return { network, clock, take, replay, step, screens };
+  return { editor, network, clock, take, replay, step, screens };
 }
 
 test('a reader shows a step whole, in whatever order its versions are stored, and others need not wait for it', async () => {
@@ -279,4 +279,15 @@ test('a fast drag skips whole steps only', async () => {
   assert.ok(screens.every((positions) => positions.length === 1 && positions[0] > 0));
   assert.deepEqual([screens.at(-1), room.strokes.length - before], [[30], 100 * screens.length]);
   assert.ok(screens.length > 2 && screens.length < 10, 'the other person sees the shapes move');
+});
+
+test('a refused change is rolled back, and the other shapes stay on the screen', async () => {
+  const { editor, network, screens } = await reader();
+  editor.updateShape('a', { x: 1 });
+  await settle();
+  const [{ id }] = network.last.of('publish');
+  network.last.take({ type: 'error', id, code: 'forbidden', message: 'no' });
+  await settle();
+  assert.deepEqual([screens, network.last.of('subscribe').length], [['a1 b0 c0', 'a0 b0 c0'], 1]); // prettier-ignore
+  assert.equal(editor.undo(), false);
 });

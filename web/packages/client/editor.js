@@ -586,7 +586,8 @@ export class Editor extends Emitter {
         this.#steps.rename(name, this._nameOf(again));
       }
     } else {
-      if (removes && error.code !== 'deleted') this.subscription.restart(); // brings back what was erased only here
+      // Brings back what was erased only here. A version has merely hidden its predecessors.
+      if (removes && !(stroke && shapeIn(removes)) && error.code !== 'deleted') this.subscription.restart();
       this.emit('refused', error);
     }
     this.#report();
