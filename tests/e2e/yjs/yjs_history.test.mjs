@@ -6,7 +6,7 @@ import * as Y from 'yjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
-import { reloadAll } from '../support/waits.mjs';
+import { eventually, reloadAll } from '../support/waits.mjs';
 import { callHistory, dataAddress, docOf, updateOf } from '../support/yjs_documents.mjs';
 import { LATEST, itWith, leave, openPage } from '../support/yjs_pages.mjs';
 
@@ -321,9 +321,10 @@ describe('a history outlives its nodes', () => {
     Object.assign(cluster.settings, { replicas: 1, ack: 1 });
     await cluster.writeList([staying]);
     await reloadAll(nodes);
-    for (const node of cluster.others(staying)) {
-      await until(`${node.id} has left`, async () => (await node.get('/readyz')).text.includes('left'));
-    }
+    await eventually('the list has changed', async () => {
+      const { list_change: change, peers } = await staying.status();
+      assert.deepEqual([change.stage, peers], ['none', []]);
+    });
     await Promise.all(cluster.others(staying).map((node) => node.stop()));
     await assertKept(staying);
   });
