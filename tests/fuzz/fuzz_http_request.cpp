@@ -9,6 +9,7 @@
 #include "server/http.h"
 #include "server/limits.h"
 #include "services/files/file_routes.h"
+#include "services/histories/history_routes.h"
 #include "services/listings/listing_routes.h"
 #include "services/rooms/room_routes.h"
 #include "services/tokens/revocation_calls.h"
@@ -78,6 +79,10 @@ void check(const node::LoadDocument& document) {
   expect(document.conn == kConn && valid_client_channel(document.drawing));
 }
 
+void check(const node::HistoryCall& call) {
+  expect(call.conn == kConn && valid_client_channel(call.drawing) && call.ts <= kNumberMax);
+}
+
 void check(const DeleteChannel& request) {
   expect(request.conn == kConn && valid_client_channel(request.channel));
 }
@@ -136,7 +141,7 @@ void check_one_of(server::ServiceRequest& request) {
 
 void check(server::ServiceRequest& request) {
   check_one_of<node::ReportWanted, node::SurveyWanted, node::StoreFile, node::LoadFile, node::RemoveFile,
-               node::StoreDocument, node::LoadDocument, node::RevocationCall>(request);
+               node::StoreDocument, node::LoadDocument, node::HistoryCall, node::RevocationCall>(request);
 }
 
 void check_action(server::HttpAction action) {

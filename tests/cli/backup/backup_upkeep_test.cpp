@@ -35,9 +35,10 @@ TEST(BackupUpkeep, TheHistoryExpiresByTheRulesOfTheCluster) {
   cluster.back_up(100 * kDay);
   cluster.back_up(106 * kDay);
   EXPECT_EQ(in_history(cluster, "usual"), 1U);
-  EXPECT_EQ(in_history(cluster, "none") + in_history(cluster, document_channel("text")), 0U);
+  EXPECT_EQ(in_history(cluster, document_channel("text")), 1U);
+  EXPECT_EQ(in_history(cluster, "none"), 0U);
   cluster.back_up(108 * kDay);
-  EXPECT_EQ(in_history(cluster, "usual"), 0U);
+  EXPECT_EQ(in_history(cluster, "usual") + in_history(cluster, document_channel("text")), 0U);
   EXPECT_EQ(in_history(cluster, "long"), 1U);
   cluster.keep.back().history_days = 2;
   cluster.back_up(108 * kDay);

@@ -317,7 +317,7 @@ TEST_F(CompactionTest, OtherRulesDoNotRemoveStrokesOfADocument) {
   EXPECT_FALSE(run(180'000));
 }
 
-TEST_F(CompactionTest, MergedStrokesOfADocumentAreDeletedSoonAndHaveNoHistory) {
+TEST_F(CompactionTest, MergedStrokesOfADocumentMoveToTheHistorySoon) {
   start({"me"});
   Publish merge = removal(2, {{kOwn, {{1, 1}}}});
   merge.channel = document_channel(kDrawing);
@@ -326,7 +326,7 @@ TEST_F(CompactionTest, MergedStrokesOfADocumentAreDeletedSoonAndHaveNoHistory) {
   const auto compact = run(31'000);
   ASSERT_TRUE(compact);
   EXPECT_EQ(compact->channel, merge.channel);
-  EXPECT_EQ(compact->removed_at, 0U);
+  EXPECT_NE(compact->removed_at, 0U);
 }
 
 TEST_F(CompactionTest, TheNextProcessKeepsThePlansAndCompactsNothingAgain) {
