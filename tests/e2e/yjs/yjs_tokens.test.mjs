@@ -308,8 +308,6 @@ describe('tokens of Yjs clients', () => {
       page.write(' meanwhile');
       await other.refused(/may not read/);
       assert.deepEqual([other.text.toString(), otherOwner.text.toString()], ['plan too late', 'plan secret']);
-      // Release 2 gives up its whole socket when a room is denied.
-      if (!RENEWING.includes(client)) await page.enterAgain();
       await owner.shows('plan meanwhile');
       await assertTakesPart(page, owner);
       assert.deepEqual([page.refusals, RENEWING.includes(client) ? page.closes : []], [[], []]);
