@@ -117,7 +117,7 @@ test('undoing a drag keeps what another person has changed during it', async () 
   assert.deepEqual(await agreed(), { a: { ...CARD, color: 'blue' } });
 });
 
-test('a deleted shape returns once, in its place, whoever brings it back', async () => {
+test('a deleted shape returns once, in its place, although two people bring it back', async () => {
   const { ann, bob, agreed } = await group();
   ann.setShape('b', { x: 1 });
   await agreed();
