@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/size_text.h"
+#include "inkmesh/problem_codes.h"
 #include "node/effects.h"
 #include "node/http/answers.h"
 #include "server/http.h"

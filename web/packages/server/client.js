@@ -1,4 +1,3 @@
-import { Blob } from 'node:buffer';
 import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isBytes, jsonOf, optionsOf, refuse, refuseSurplus } from './arguments.js';
@@ -197,10 +196,9 @@ export class Client {
 
   /** Stores a file with the drawing. @param {string} channel @param {Blob | Uint8Array} blob @returns {Promise<string>} Its SHA-256. */
   async upload(channel, blob) {
-    const file = isBytes(blob) ? new Blob([blob]) : blob;
-    if (!file?.arrayBuffer) refuse('a file', 'a Blob or a Buffer');
-    const bytes = Buffer.from(await file.arrayBuffer());
-    const headers = { 'content-type': file.type || 'application/octet-stream' };
+    if (!isBytes(blob) && !blob?.arrayBuffer) refuse('a file', 'a Blob or a Buffer');
+    const bytes = isBytes(blob) ? Buffer.from(blob) : Buffer.from(await blob.arrayBuffer());
+    const headers = { 'content-type': (!isBytes(blob) && blob.type) || 'application/octet-stream' };
     return (await this.#call(`${channelPath(channel)}/files`, { method: 'POST', headers, body: () => bytes })).file;
   }
 
@@ -211,7 +209,7 @@ export class Client {
         if (answer.status !== 200) objectOf(answer);
         if (createHash('sha256').update(answer.body).digest('hex') !== hash)
           throw new CallError('bad_answer', 'the bytes of the file have another hash');
-        return new Blob([answer.body], { type: String(answer.headers['content-type']) });
+        return new Blob([new Uint8Array(answer.body)], { type: String(answer.headers['content-type']) });
       },
     });
   }

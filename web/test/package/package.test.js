@@ -119,6 +119,11 @@ export async function main(store: Store): Promise<string> {
   const mesh = new Client(['http://localhost:8081'], { secret: 'secret' });
   for await (const { version } of mesh.channels()) version.trim();
   (await mesh.history('drawing_x')).visible().map(({ op }) => op.toFixed());
+  for await (const strokes of mesh.history('drawing_x')) strokes.length.toFixed();
+  (await mesh.publish('drawing_x', 1).acked).op.toFixed();
+  (await mesh.shapes<{ x: number }>('drawing_x')).get('a')?.x.toFixed();
+  await mesh.batch<{ x: number }>('drawing_x', (step) => step.updateShape('a', { x: undefined }));
+  await mesh.upload('drawing_x', await mesh.download('drawing_y', 'hash'));
   await addChanges(store, [{ id: 'id', deleted: true }]);
   await mesh.follow(store, { onError: (error, row?: Row) => error instanceof CallError && error.code + row?.key });
   await mesh.revoke({ sub: 'ann' });
