@@ -106,8 +106,8 @@ it('an encrypted board keeps its key, view and photo, names its files, and moves
     globalThis.inkmesh.excalidraw.addFiles([{ id: 'snow', mimeType: 'image/png', dataURL: context.canvas.toDataURL(), created: 1 }]);
     globalThis.inkmesh.excalidraw.updateScene({ appState: { zoom: { value: 2 }, scrollX: -70, scrollY: -90 } });
   });
-  await teacher.add(shape('photo', { type: 'image', fileId: 'snow', status: 'saved', scale: [1, 1], crop: null }));
   await rename(page, 'Beds 1/2');
+  await teacher.add(shape('photo', { type: 'image', fileId: 'snow', status: 'saved', scale: [1, 1], crop: null }));
   await teacher.saved();
   for (const [dialog, button, ending] of [['imageExport', 'Export to PNG', 'png'], ['imageExport', 'Export to SVG', 'svg'], ['jsonExport', 'Save to file', 'excalidraw']]) {
     await page.evaluate((name) => globalThis.inkmesh.excalidraw.updateScene({ appState: { openDialog: { name } } }), dialog);
