@@ -150,6 +150,14 @@ it("on a phone, a pad shows its title and state, and its tools have names in the
   for (const window of [teacher, pupil]) await until('nothing is cut off', () => window.page.locator('#title, .mark').evaluateAll(isWhole));
 });
 
+it('on a pad, a click on a person without a pointer goes to his last line', async () => {
+  await pupil.page.evaluate(() => globalThis.inkmesh.board.draw({}, [[9_000, 500], [9_100, 500]]));
+  await page.waitForFunction(() => globalThis.inkmesh.board.strokes().some(({ drawable }) => drawable));
+  await page.locator('#avatars').click();
+  await page.locator('button.person').click();
+  await page.waitForFunction(() => history.state?.x > 5_000);
+});
+
 it('another device finds the words of a board that it has never opened, and a double click on Duplicate opens no card', async () => {
   await post(node, channel, { data: { e: textShape('more', 'Hypotenuse') } }, asTeacher());
   await pupil.page.setViewportSize({ width: 1_280, height: 800 });

@@ -92,7 +92,7 @@ const holdTimers = (page, heldMs) => page.evaluate((held) => {
   globalThis.setTimeout = (run, ms, ...values) => later(run, ms === held ? 1e9 : ms, ...values);
 }, heldMs);
 
-const TOAST_MS = 6_000; // of web/pages/pad/status.js and web/pages/board/history/board.jsx
+const TOAST_MS = 6_000; // of web/pages/common/notices.js and web/pages/board/history/board.jsx
 const LEAVE_MS = 500; // of web/pages/frame/frame.js
 
 /** Keeps the page's toasts from timing out, so that a test on a busy machine cannot miss one. */

@@ -2,6 +2,7 @@
 import { Emitter } from '../../packages/client/emitter.js';
 import { element } from '../common/dom.js';
 import { count } from '../common/mark.js';
+import { say } from '../common/notices.js';
 import { HistoryPage } from '../history/page.js';
 import { personLabel } from '../common/person_label.js';
 import { restorePad, returning } from './restore_pad.js';
@@ -26,7 +27,6 @@ const REACH_PX = 8; // how near a click must be to a line
  * @param {View} parts.view Today's.
  * @param {(stroke: object) => void} parts.prepare Reads the data of a stroke, as for today's.
  * @param {(stroke: object) => unknown} parts.restore Returns the data with which a stroke is drawn again.
- * @param {(text: string) => void} parts.say Tells the person something.
  */
 export function openHistory(options, parts) {
   return new PadHistory(options, parts);
@@ -35,7 +35,6 @@ export function openHistory(options, parts) {
 class PadHistory extends HistoryPage {
   #drawing;
   #restore;
-  #say;
   #view = new View();
   #todaysView;
   #picture;
@@ -48,12 +47,11 @@ class PadHistory extends HistoryPage {
   #name = element('div', { className: 'history-name' });
   #step;
 
-  constructor(options, { drawing, view, prepare, restore, say }) {
+  constructor(options, { drawing, view, prepare, restore }) {
     const today = /** @type {Iterable<HTMLElement>} */ (document.body.children);
     super(options, { today, kindOf, prepare });
     this.#drawing = drawing;
     this.#restore = restore;
-    this.#say = say;
     this.#todaysView = view;
     const canvas = element('canvas');
     const stage = element('div', { className: 'stage' }, canvas, this.#name);
@@ -169,7 +167,7 @@ class PadHistory extends HistoryPage {
     this.close();
     drawing._change(returning(drawing, lost, this.#restore));
     this.#todaysView.set(this.#view.place);
-    this.#say(texts.broughtBack.replace('{n}', String(lost.length)));
+    say(texts.broughtBack.replace('{n}', String(lost.length)));
   }
 
   /** Somebody who chooses the moment of a deletion means what was deleted, too. */

@@ -4,6 +4,7 @@ import { addressOf, homeAddress, pageAddress, readAddress, showAddress } from '.
 import { Credential } from '../common/credential.js';
 import { iconButton } from '../common/dom.js';
 import { Frame } from '../frame/frame.js';
+import { say } from '../common/notices.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { mayWriteWithoutToken } from '../../packages/excalidraw/rights.js';
@@ -92,12 +93,11 @@ async function start() {
   ({ client } = drawing);
 
   const readOnly = token !== undefined && !credential.allows(['write', 'admin']);
-  const words = { elsewhere: $('elsewhere'), toast: $('toast') };
   const boardLink = Object.assign($('other-page'), { href: addressOf(home + location.search, board, credential.link) });
   boardLink.textContent = texts.board;
   boardLink.before(`${texts.hasShapes} `);
   boardLink.after(iconButton('close', texts.close));
-  const status = new Status(words, drawing, frame, readOnly);
+  const status = new Status($('elsewhere'), drawing, frame, readOnly);
   gone.watch(drawing, async () => {
     if (!frame.links.access) await frame.links.learn();
     const { hasNoAuth, isEverybodyAdmin } = frame.links;
@@ -139,7 +139,7 @@ async function start() {
         ...inWords,
         readOnly: !status.mayDraw,
       },
-      { drawing, view, prepare, restore, say: (text) => status.say(text) },
+      { drawing, view, prepare, restore },
     );
   };
   const historyButton = iconButton('history', texts.history, { onclick: showHistory, hidden: frame.isReadOnly });
@@ -152,8 +152,8 @@ async function start() {
   };
   frame.on('access', askRight);
   void askRight();
-  installPaperMenu({ drawing, frame, texts, say: (text) => status.say(text) });
-  refuseFiles(() => status.say(texts.padNoFiles));
+  installPaperMenu({ drawing, frame, texts });
+  refuseFiles(() => say(texts.padNoFiles));
   installHook({ drawing, picture, live, view });
 }
 

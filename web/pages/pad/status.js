@@ -2,9 +2,9 @@ import { notices, say } from '../common/notices.js';
 
 const TROUBLE = { rate_limited: 'slowing down', unavailable: 'the node is busy' };
 
-/** Tells the header the state of the drawing, and shows short messages. */
+/** Tells the header the state of the drawing, and the person about trouble. */
 export class Status {
-  #elements;
+  #elsewhere;
   #drawing;
   #frame;
   #readOnly;
@@ -15,14 +15,13 @@ export class Status {
   #knowsShapes = false;
 
   /**
-   * @param {Record<'elsewhere', HTMLElement>} elements `elsewhere` links to the board, and has a button that
-   *     closes it.
+   * @param {HTMLElement} elsewhere Links to the board, and has a button that closes it.
    * @param {import('../../packages/client/inkmesh.js').Editor} drawing
    * @param {import('../frame/frame.js').Frame} frame
    * @param {boolean} readOnly This person may only look.
    */
-  constructor(elements, drawing, frame, readOnly) {
-    this.#elements = elements;
+  constructor(elsewhere, drawing, frame, readOnly) {
+    this.#elsewhere = elsewhere;
     this.#drawing = drawing;
     this.#frame = frame;
     this.#readOnly = readOnly;
@@ -45,8 +44,8 @@ export class Status {
     for (const event of ['state', 'live', 'refused']) subscription.on(event, show);
     for (const event of ['changed', 'refused']) drawing.on(event, show);
     frame.on('watching', show);
-    notices.append(elements.elsewhere);
-    elements.elsewhere.querySelector('button').addEventListener('click', () => {
+    notices.append(elsewhere);
+    elsewhere.querySelector('button').addEventListener('click', () => {
       this.#knowsShapes = true;
       show();
     });
@@ -62,11 +61,6 @@ export class Status {
     this.#show();
   }
 
-  /** Shows a message for some seconds. */
-  say(text) {
-    say(text);
-  }
-
   /** As that of a board. */
   get #connection() {
     const { client, subscription } = this.#drawing;
@@ -79,13 +73,12 @@ export class Status {
 
   #show() {
     const { client, channel, subscription, strokes } = this.#drawing;
-    const { elsewhere } = this.#elements;
     const { waiting, trouble, full } = client.state;
     const connection = this.#connection;
     const reason = client.state.reason ?? (connection === 'refused' ? this.#refusal?.message : TROUBLE[trouble]);
     document.body.classList.toggle('locked', !this.mayDraw);
     // The strokes of the board are `{e: …}`.
-    elsewhere.hidden = this.#knowsShapes || !strokes.some(({ data }) => data?.e && !data.e.isDeleted);
+    this.#elsewhere.hidden = this.#knowsShapes || !strokes.some(({ data }) => data?.e && !data.e.isDeleted);
     const isIncomplete = subscription.state === 'live' && !subscription.complete;
     this.#frame.showState({
       connection,
