@@ -45,7 +45,7 @@ it('"Remove for good" spares the worksheet, names what it takes, and offers the 
   const [photo] = await teacher.elements();
   const image = (id, more) => shape(id, { type: 'image', fileId: photo.fileId, scale: [1, 1], ...more });
   const sheet = image('sheet', { x: 400, y: 200, width: 400, height: 350, fileId: 'other', locked: true, customData: { pdfPage: 1 } });
-  await teacher.add(sheet, image('twin', { x: 900 }), textShape('words', 'Fractions', { x: 420, y: 220 }));
+  await teacher.add(sheet, image('copy', { x: 900 }), textShape('words', 'Fractions', { x: 420, y: 220 }));
   await allHold([teacher], 4);
   await page.getByTestId('main-menu-trigger').click();
   await page.getByText('History', { exact: true }).dblclick();
