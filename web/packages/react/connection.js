@@ -1,4 +1,4 @@
-// Ties a connection or a drawing to the life of a component.
+// Keeps a connection or a drawing open while a component is mounted.
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { connect } from '../client/inkmesh.js';
 
