@@ -115,7 +115,7 @@ void Uploads::pump(ConnId conn) {
   }
 }
 
-/// Empty if an earlier stroke has said it.
+/// Empty if a recent stroke has the same name.
 std::string_view Uploads::label_for(const Edit& edit) const {
   Author& author = *edit.author;
   if (edit.label == author.label && context_.now_ms < author.labelled_ms + kLabelAgainMs) return {};

@@ -102,15 +102,17 @@ export class Documents extends Workload {
 
   /** Each post adds a word. A repeated one can count twice, so a version has at most the letters that were counted. */
   async readHistory(host) {
-    const today = await completeText(host, 'posted');
+    const before = await completeText(host, 'posted');
     const history = await sampleHistory(host, 'posted');
-    if (today === undefined || !history) return false;
-    const words = (text) => text.match(/<\d+>/g) ?? [];
-    const texts = [...history.samples.map(({ text }) => text), today];
-    const grows = texts.slice(1).every((text, i) => words(texts[i]).every((one) => text.includes(one)));
-    const isCounted = history.since !== undefined || history.samples.every(({ text, letters }) => text && text.length <= letters);
-    const endsToday = history.samples.length === 0 ? history.since !== undefined || !today : texts.at(-2) === today;
-    return grows && isCounted && endsToday;
+    const after = await completeText(host, 'posted');
+    if (before === undefined || after === undefined || !history) return false;
+    const { since, samples } = history;
+    if (samples.length === 0) return since !== undefined || before === '';
+    const isWithin = (text, later) => (text.match(/<\d+>/g) ?? []).every((one) => later.includes(one));
+    const texts = [...samples.map(({ text }) => text), after];
+    const grows = samples.every(({ text }, i) => isWithin(text, texts[i + 1]));
+    const isCounted = since !== undefined || samples.every(({ text, letters }) => text && text.length <= letters);
+    return grows && isCounted && isWithin(before, samples.at(-1).text);
   }
 
   async auditRestored(hosts) {
