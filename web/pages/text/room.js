@@ -26,21 +26,16 @@ function stateIn(payload) {
   }
 }
 
-/**
- * Emits `frozen` and `state` when `frozen` or `complete` has changed.
- *
- * @extends {Emitter<{frozen: [isFrozen: boolean], state: []}>}
- */
-export class Room extends Emitter {
+export class Room {
   frozen = USUAL.frozen;
   complete = USUAL.complete;
   /** showPeople() sets it. @type {import('../frame/people_panel.js').Person[]} */
   present = [];
   #provider;
+  #events = new Emitter();
 
   /** @param {import('@hocuspocus/provider').HocuspocusProvider} provider */
   constructor(provider) {
-    super();
     this.#provider = provider;
     this.channel = channelOfRoom(provider.configuration.name);
     // Before a sync, a node tells only a state that is not the usual one.
@@ -53,6 +48,11 @@ export class Room extends Emitter {
     });
   }
 
+  /** @param {'frozen' | 'state'} event `state` is for `complete`. @param {() => void} listener Is called after each change. */
+  on(event, listener) {
+    return this.#events.on(event, listener);
+  }
+
   get state() {
     return this.#provider.synced ? 'live' : 'waiting';
   }
@@ -61,7 +61,7 @@ export class Room extends Emitter {
   #set({ frozen, complete }) {
     const before = { ...this };
     Object.assign(this, { frozen, complete });
-    if (frozen !== before.frozen) this.emit('frozen', frozen);
-    if (complete !== before.complete) this.emit('state');
+    if (frozen !== before.frozen) this.#events.emit('frozen', frozen);
+    if (complete !== before.complete) this.#events.emit('state');
   }
 }
