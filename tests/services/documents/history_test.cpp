@@ -58,6 +58,18 @@ TEST(VersionList, EndsARunAtAPauseAndKeepsNames) {
   EXPECT_EQ(found, (std::vector<std::string>{" 2 1", "Ann 3 2", "Ann 10 2"}));
 }
 
+TEST(VersionList, CountsAnEditOnceThatItsClientHasSentTwice) {
+  VersionList list(kNumberMax, {});
+  Stroke again = edit_at(kSecond, 1);
+  list.add(again);
+  ++again.seq;
+  ++again.ts;
+  list.add(again);
+  const std::vector<Version> versions = list.finish(0).versions;
+  ASSERT_EQ(versions.size(), 1U);
+  EXPECT_EQ(versions.front().added, 1U);
+}
+
 TEST(VersionList, PagesHaveEachEditOnce) {
   std::minstd_rand random;
   for (int round = 0; round < 200; ++round) {
