@@ -74,17 +74,9 @@ it('the board of cards keeps a rename and a move, with and without React Compile
   await bothShow('saved', 'Oat milk in 1', 'New card in 1');
 });
 
-/** Readers wait only 5 s for the rest of a step. On a busy machine, its author's failover can take longer. */
-const PATIENT = {
-  name: 'patient readers',
-  setup: ({ onLoad }) => onLoad({ filter: /whole_steps\.js$/ }, async () => ({
-    contents: replaced(await read('web/packages/client/whole_steps.js'), 'HOLD_MS = 5_000', 'HOLD_MS = 60_000'),
-  })),
-};
-
 it('tldraw shows each move of 100 shapes whole, merges a size with a colour, and shows pointers', async (test) => {
   const exposed = 'hideUi onMount={(editor) => (share(editor), void Object.assign(globalThis, { editor, drawing }))}';
-  const script = await bundle(replaced(await sourceOf('tldraw.jsx'), 'onMount={share}', exposed), { minify: true, plugins: [PATIENT] });
+  const script = await bundle(replaced(await sourceOf('tldraw.jsx'), 'onMount={share}', exposed), { minify: true });
   const open = async () => {
     const page = await stage.open(test, script);
     await page.waitForFunction(() => globalThis.editor);

@@ -209,7 +209,7 @@ test('a batch that fails changes nothing, and wrong arguments throw', async () =
 });
 
 /** A reader, and the three strokes of Bob's step that moves `a` and `b`, and deletes `c`. */
-async function reader() {
+async function reader(isOpen = true) {
   const { client, network, clock } = await createClient();
   const editor = new Editor(client, CHANNEL);
   const take = async (type, fields) => {
@@ -223,15 +223,15 @@ async function reader() {
     await take('strokes', { strokes });
     await take('live', { complete: true });
   };
-  const version = (seq, id, x, step) =>
-    stroke('ws1~a', seq, { data: { $shape: id, fields: { x }, created: 1, step } });
-  await replay('full', [version(1, 'a', 0), version(2, 'b', 0), version(3, 'c', 0)]);
+  const version = (seq, id, x, step) => stroke('ws1~a', seq, { data: { $shape: id, fields: { x }, created: 1, step } });
+  const stored = [version(1, 'a', 0), version(2, 'b', 0), version(3, 'c', 0)];
+  if (isOpen) await replay('full', stored);
   const removes = (seq) => ({ removes: { 'ws1~a': [[seq, seq]] } });
   const step = ['a', 'b'].map((id, i) => ({ ...version(4 + i, id, 1, [4, 3]), ...removes(i + 1) }));
   step.push(stroke('ws1~a', 6, { data: undefined, ...removes(3) }));
   const screens = [];
   editor.on('shapes', () => screens.push([...editor.shapes].map(([id, { x }]) => id + x).join(' ')));
-  return { editor, network, clock, take, replay, step, screens };
+  return { editor, network, clock, take, replay, stored, step, screens };
 }
 
 test('a reader shows a step whole, in whatever order its versions are stored, and others need not wait for it', async () => {
@@ -253,14 +253,37 @@ test('a reader that changes its node in the middle of a step shows it whole', as
   assert.deepEqual(screens, ['a1 b1']);
 });
 
-test('what is stored of a step appears if its author has gone, and the rest when she is back', async () => {
+test('what is stored of a step appears if its author has gone, and the rest at once when she is back', async () => {
   const { clock, take, step, screens } = await reader();
   await take('stroke', step[0]);
-  await clock.advance(4_900);
+  await clock.advance(14_900);
   assert.deepEqual(screens, []);
   await clock.advance(200);
-  await take('strokes', { strokes: step.slice(1) });
+  for (const one of step.slice(1)) await take('stroke', one);
   assert.deepEqual(screens, ['a1 b0 c0', 'a1 b1']);
+});
+
+test('a step of which its author has taken back a part appears soon, unless she is changing her node', async () => {
+  for (const [client, shown] of [['bob', ['a1 b0']], ['eve', []]]) {
+    const { network, clock, take, step, screens } = await reader();
+    await take('presence', { id: network.last.of('presence').at(-1).id, clients: [{ client, node: 'ws1' }], total: 1 });
+    await take('strokes', { strokes: [step[0], { ...step[2], seq: 5 }] });
+    await clock.advance(5_100);
+    assert.deepEqual(screens, shown);
+  }
+}); // prettier-ignore
+
+test('a newcomer in the middle of a step sees the drawing before it, if the step is recent and nodes still send that', async () => {
+  const opened = async (ageMs, isViewer) => {
+    const { clock, replay, stored, step, screens } = await reader(false);
+    if (isViewer) stored[0] = { origin: 'ws1~a', first: 1, seq: 1 };
+    await replay('full', [...stored, { ...step[0], ts: 1_000 * (clock.now() - ageMs) }]);
+    return screens;
+  };
+  assert.deepEqual(
+    [await opened(0), await opened(60_000), await opened(0, true)],
+    [['a0 b0 c0'], ['a1 b0 c0'], ['a1 b0 c0']],
+  );
 });
 
 test('a fast drag skips whole steps only', async () => {

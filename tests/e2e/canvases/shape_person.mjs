@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { EditorPerson } from './editor_person.mjs';
 import { Broken } from './model.mjs';
 
-/** After this time, a reader may show the stored part of a step. */
+/** After this time at the earliest, a reader may show the stored part of a step. */
 const HOLD_MS = 5_000;
 
 export class ShapePerson extends EditorPerson {

@@ -1,22 +1,29 @@
 import { Alarm } from './clock.js';
+import { VERSION } from './drawing.js';
 import { nameWithId } from './shapes.js';
 
-const HOLD_MS = 5_000; // after this time without a stroke of a step, its author has probably lost her connection
+// After these times without a stroke of a step, its stored part is shown.
+const AWAY_MS = 30_000; // its author has left presence, and may be changing her node
+const SILENT_MS = 15_000; // her line or her page may be slow
+const SKIPPED_MS = 5_000; // she has sent later strokes, so she has probably taken back the missing ones
 
 /**
  * @typedef {import('./drawing.js').Stroke} Stroke
+ * @typedef {{first: number, count: number, ops: Set<number>, at: number}} Step `at`: when its last stroke arrived.
  *
- * @typedef {object} Held What has arrived from a client since one of its steps became incomplete.
- * @property {Stroke[]} strokes
- * @property {Map<number, {count: number, ops: Set<number>, dueAt: number}>} steps The incomplete ones, by their first ops.
+ * @typedef {object} Author
+ * @property {Stroke[]} held What has arrived since one of her steps became incomplete.
+ * @property {Map<number, Step>} steps The incomplete ones, by their first ops.
+ * @property {Step} [passed] The last step that was passed on, maybe in part. Late copies of its strokes wait for nothing.
+ * @property {number} op The highest one that is held.
  */
 
 /** Passes on a subscription's strokes, so that all strokes of a step come in one call. */
 export class WholeSteps {
-  /** By client. @type {Map<string, Held>} */
-  #held = new Map();
-  /** By client: the op after its last step that was passed on. Late copies of its strokes wait for nothing. @type {Map<string, number>} */
-  #passed = new Map();
+  /** By client. @type {Map<string, Author>} */
+  #authors = new Map();
+  /** Those with incomplete steps. @type {Map<string, Author>} */
+  #waiting = new Map();
   /** The strokes of a replay, from its first shape on. @type {Stroke[]} */
   #replay = [];
   #hasDrawing;
@@ -39,9 +46,13 @@ export class WholeSteps {
     this.#alarm = new Alarm(inkmesh._clock, () => this.#take([]));
     subscription.on('strokes', (strokes) => this.#arrived(strokes));
     subscription.on('state', () => this.#stateChanged());
+    subscription.on('presence', (_, { joined }) =>
+      joined.forEach(({ client }) => this.#extend(this.#waiting.get(client))),
+    );
     for (const name of /** @type {const} */ (['reset', 'deleted'])) {
       subscription.on(name, () => {
-        this.#held.clear();
+        this.#authors.clear();
+        this.#waiting.clear();
         this.#replay = [];
         this.#hasDrawing = false;
       });
@@ -55,7 +66,7 @@ export class WholeSteps {
 
   /** The same for the strokes of anybody. */
   get isHolding() {
-    return this.isLoading || this.#held.size > 0;
+    return this.isLoading || this.#waiting.size > 0;
   }
 
   /** @param {Stroke[]} strokes */
@@ -69,55 +80,81 @@ export class WholeSteps {
     this.#alarm.clear();
     if (this.#subscription.state !== 'live') return;
     const strokes = this.#replay.splice(0);
-    for (const { steps } of this.#held.values()) for (const step of steps.values()) step.dueAt = this.#dueAt;
-    // Gaps hide parts of old steps, and the versions that a held step replaces. A first replay has nothing else to show.
-    this.#take(strokes, !this.#hasDrawing || strokes.some(({ first }) => first));
+    const hadDrawing = this.#hasDrawing;
     this.#hasDrawing = true;
+    this.#waiting.forEach((author) => this.#extend(author));
+    // Gaps hide parts of old steps, and the versions that a held step replaces.
+    const gaps = strokes.filter(({ first }) => first);
+    if (hadDrawing && gaps.length === 0) return this.#take(strokes);
+    const numbers = new Set(strokes.map((one) => nameWithId(one) && `${one.origin} ${one.seq}`));
+    const recently = 1_000 * (this.#inkmesh._clock.now() - SKIPPED_MS);
+    /** @param {Stroke} stroke */
+    const canWait = ({ origin, seq, removes = {} }) =>
+      !gaps.some((gap) => gap.origin === origin && gap.seq > seq) &&
+      Object.entries(removes).every(
+        ([from, [range]]) => from.endsWith(VERSION) || numbers.has(`${from} ${range?.[0]}`),
+      );
+    this.#take(strokes, ({ held }) => held.at(-1).ts < recently || !held.every(canWait));
   }
 
-  get #dueAt() {
-    return this.#inkmesh._clock.now() + HOLD_MS;
+  /** Begins the wait for her steps again. @param {Author | undefined} author */
+  #extend(author) {
+    for (const step of author?.steps.values() ?? []) step.at = this.#inkmesh._clock.now();
   }
 
-  /** @param {Stroke[]} strokes @param {boolean} [isFinal] Nothing is held back. */
-  #take(strokes, isFinal) {
+  /** @param {Stroke[]} strokes @param {(author: Author) => boolean} [isOver] Whether her incomplete steps are shown now. */
+  #take(strokes, isOver) {
+    const now = this.#inkmesh._clock.now();
     /** @type {Stroke[]} */
     const ready = [];
-    const release = (/** @type {string} */ client, /** @type {number} */ first) => {
-      const { steps, strokes: held } = this.#held.get(client);
-      this.#passed.set(client, Math.max(first + steps.get(first).count, this.#passed.get(client) ?? 0));
-      steps.delete(first);
-      if (steps.size === 0 && this.#held.delete(client)) for (const stroke of held) ready.push(stroke);
+    const release = (/** @type {string} */ client, /** @type {Step} */ step) => {
+      const author = this.#waiting.get(client);
+      if (!(author.passed?.first > step.first)) author.passed = step;
+      author.steps.delete(step.first);
+      if (author.steps.size === 0 && this.#waiting.delete(client))
+        for (const one of author.held.splice(0)) ready.push(one);
     };
     for (const stroke of strokes) {
       const { client, op } = stroke;
-      const held = this.#hold(stroke);
-      (held?.strokes ?? ready).push(stroke);
-      for (const [first, step] of held?.steps ?? []) {
-        if (op < first || op >= first + step.count) continue;
-        step.dueAt = this.#dueAt;
-        if (step.ops.add(op).size === step.count) release(client, first);
+      this.#open(stroke);
+      const author = this.#waiting.get(client);
+      (author?.held ?? ready).push(stroke);
+      if (author) author.op = Math.max(author.op, op);
+      for (const step of author?.steps.values() ?? []) {
+        if (op < step.first || op >= step.first + step.count) continue;
+        step.at = now;
+        if (step.ops.add(op).size === step.count) release(client, step);
       }
     }
-    const now = this.#inkmesh._clock.now();
-    for (const [client, { steps }] of this.#held) {
-      for (const [first, { dueAt }] of steps) {
-        if (isFinal || dueAt <= now) release(client, first);
-        else this.#alarm.setAtMost(dueAt - now);
+    for (const [client, author] of this.#waiting) {
+      const isShown = isOver?.(author);
+      for (const step of author.steps.values()) {
+        const hereMs = author.op >= step.first + step.count - 1 ? SKIPPED_MS : SILENT_MS;
+        const restMs = step.at + (this.#isAway(client) ? AWAY_MS : hereMs) - now;
+        if (isShown || restMs <= 0) release(client, step);
+        else this.#alarm.setAtMost(Math.min(restMs, SKIPPED_MS));
       }
     }
     if (ready.length > 0) this.#pass(ready);
   }
 
-  /** @param {Stroke} stroke @returns {Held | undefined} Where it has to wait. */
-  #hold(stroke) {
+  /** False if presence cannot tell. @param {string} client */
+  #isAway(client) {
+    const { present, total } = this.#subscription;
+    return total > 0 && total === present.length && !present.some((person) => person.client === client);
+  }
+
+  /** Begins to wait for the step of which a stroke is a part. @param {Stroke} stroke */
+  #open(stroke) {
     const { client, op, data } = stroke;
     const [first, count] = nameWithId(stroke) && Array.isArray(data.step) ? data.step : [];
     const isPart = Number.isInteger(first) && Number.isInteger(count) && first <= op && op < first + count;
-    if (!isPart || client === this.#inkmesh.client || op < this.#passed.get(client)) return this.#held.get(client);
-    const held = this.#held.get(client) ?? { strokes: [], steps: new Map() };
-    if (!held.steps.has(first)) held.steps.set(first, { count, ops: new Set(), dueAt: 0 });
-    this.#held.set(client, held);
-    return held;
+    if (!isPart || client === this.#inkmesh.client) return;
+    const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
+    const { passed, steps } = author;
+    if (first < passed?.first || passed?.ops.has(op)) return;
+    if (!steps.has(first)) steps.set(first, first === passed?.first ? passed : { first, count, ops: new Set(), at: 0 });
+    this.#authors.set(client, author);
+    this.#waiting.set(client, author);
   }
 }
