@@ -184,6 +184,7 @@ test('snapshots are immutable, and keep their identity until their content chang
   const events = [];
   ann.on('shapes', (changed) => events.push([...changed]));
   const { shapes, shapeIds, strokes, waiting } = ann;
+  assert.throws(() => shapes.delete('a'), /deleteShape/);
   ann.setShape('b', { tags: ['x'] });
   assert.ok(ann.shapes === shapes && ann.strokes === strokes && ann.waiting === waiting);
   bob.updateShape('a', { column: 'done' });
@@ -202,7 +203,7 @@ test('a batch that fails changes nothing, and wrong arguments throw', async () =
   );
   assert.throws(() => ann.batch(async () => ann.deleteShape('a')), /async/);
   for (const id of [1, '', 'x'.repeat(257), undefined]) assert.throws(() => ann.setShape(id, {}), TypeError);
-  for (const fields of [null, [], 'x', new Map([['x', 1]]), new Date()])
+  for (const fields of [null, [], 'x', new Map([['x', 1]]), new Date(), { x: NaN }, { x: [1 / 0] }, { x: new Set() }])
     assert.throws(() => ann.setShape('b', fields), TypeError);
   assert.throws(() => ann.updateShape('a', { x: 1 }, { samestep: true }), /sameStep/);
   assert.deepEqual(await agreed(), { a: CARD });
@@ -313,4 +314,57 @@ test('a refused change is rolled back, and the other shapes stay on the screen',
   await settle();
   assert.deepEqual([screens, network.last.of('subscribe').length], [['a1 b0 c0', 'a0 b0 c0'], 1]); // prettier-ignore
   assert.equal(editor.undo(), false);
+});
+
+test('an undone value does not return when a restored shape meets a change to another field', async () => {
+  const ways = [
+    (ann) => [ann.undo(), ann.deleteShape('a'), ann.undo()],
+    (ann) => [ann.undo(), ann.undo(), ann.redo()],
+    (ann) => [ann.deleteShape('a', { sameStep: true }), ann.undo()],
+  ];
+  for (const way of ways) {
+    const { ann, bob, agreed } = await group();
+    ann.updateShape('a', { column: 'done' });
+    await agreed();
+    bob.updateShape('a', { title: 'Tea' });
+    way(ann);
+    assert.deepEqual(await agreed(), { a: { ...CARD, title: 'Tea' } });
+  }
+});
+
+test('a drag is a step of its own, also if its first move changes nothing or follows an undo', async () => {
+  const { ann } = await group();
+  ann.updateShape('a', { column: CARD.column });
+  for (const column of ['doing', 'done']) {
+    ann.updateShape('a', { column }, { sameStep: true });
+    ann.undo();
+    assert.deepEqual(all(ann), { a: CARD });
+  }
+});
+
+test('undo does not delete a shape that another person has created, too', async () => {
+  const { room, ann, bob, agreed } = await group();
+  bob.setShape('title', { text: 'Plan' });
+  await room.clock.advance(10);
+  ann.setShape('title', { text: 'Notes' });
+  await agreed();
+  ann.undo();
+  assert.ok((await agreed()).title);
+});
+
+test('calls in a batch see its changes, can fail by themselves, and can join the last step', async () => {
+  const { ann, agreed } = await group();
+  ann.updateShape('a', { x: 0 });
+  const moveAll = () => ann.shapes.forEach(({ x }, id) => ann.updateShape(id, { x: x + 5 }, { sameStep: true }));
+  ann.batch(() => {
+    moveAll();
+    ann.setShape('b', { x: 0 });
+    moveAll();
+    assert.throws(() => ann.batch(() => [ann.deleteShape('a'), assert.fail()]));
+    assert.throws(() => ann.undo(), /batch/);
+    assert.deepEqual(ann.shapeIds, ['a', 'b']);
+  });
+  assert.deepEqual(await agreed(), { a: { ...CARD, x: 10 }, b: { x: 5 } });
+  ann.undo();
+  assert.deepEqual(await agreed(), { a: CARD });
 });

@@ -4,7 +4,7 @@ import { InkmeshError, checkSize } from './errors.js';
 import { splitRemoves } from './number_ranges.js';
 import { checkOptions } from './options.js';
 import { followSaving } from './saving.js';
-import { Shapes, hasId, nameOfId, withFields } from './shapes.js';
+import { Shapes, checkId, hasId, withFields } from './shapes.js';
 import { UndoSteps } from './undo_steps.js';
 import { WholeSteps } from './whole_steps.js';
 
@@ -89,8 +89,10 @@ export class Editor extends Emitter {
   #hidden = new WeakMap();
   /** By the op of a stroke that was published again: its first op. @type {Map<number, number>} */
   #firstOps = new Map();
-  /** During batch(): the next fields of shapes, by name. @type {Map<string, object | undefined> | undefined} */
-  #batch;
+  /** The batches that are running, the innermost last. Each has the next fields of shapes, by id. @type {Map<string, any>[]} */
+  #batches = [];
+  /** Whether one of their calls has the option `sameStep`. */
+  #joinsStep = false;
   /** So many strokes at the beginning are unchanged since the last `changed`. Infinity if nothing has changed. */
   #same = Infinity;
   /** The functions that remove its listeners from the client. */
@@ -142,12 +144,14 @@ export class Editor extends Emitter {
 
   /** The shapes by id, in the order of their creation. Each change gives a new map. @returns {ReadonlyMap<string, Readonly<T>>} */
   get shapes() {
-    return this.#shapes.all;
+    if (!this.#batches.some(({ size }) => size)) return this.#shapes.all;
+    const all = new Map([this.#shapes.all, ...this.#batches].flatMap((map) => [...map]));
+    return new Map([...all].filter(([, fields]) => fields));
   }
 
   /** Their ids. It is the same list until a shape is added or deleted. @returns {readonly string[]} */
   get shapeIds() {
-    return this.#shapes.ids;
+    return this.#batches.some(({ size }) => size) ? [...this.shapes.keys()] : this.#shapes.ids;
   }
 
   /** The strokes in painting order. Each change gives a new list. @returns {readonly import('./drawing.js').DrawnStroke<T>[]} */
@@ -195,8 +199,8 @@ export class Editor extends Emitter {
 
   /** A shape's fields. It is the same object until they change. @param {string} id @returns {Readonly<T> | undefined} */
   shape(id) {
-    const name = `${id}$`;
-    return this.#batch?.has(name) ? this.#batch.get(name) : this.#shapes.get(name)?.fields;
+    const batch = this.#batches.findLast((one) => one.has(id));
+    return batch ? batch.get(id) : this.#shapes.get(`${id}$`)?.fields;
   }
 
   /**
@@ -207,7 +211,7 @@ export class Editor extends Emitter {
    * @param {StepOptions} [options]
    */
   setShape(id, fields, options) {
-    this.batch(() => this.#batch.set(nameOfId(id), withFields({}, fields)), options);
+    this.#put(checkId(id), withFields({}, fields), options);
   }
 
   /**
@@ -219,15 +223,19 @@ export class Editor extends Emitter {
    * @returns {boolean} False if there is no such shape, for example because somebody has just deleted it.
    */
   updateShape(id, fields, options) {
-    const [name, shape] = [nameOfId(id), this.shape(id)];
+    const shape = this.shape(checkId(id));
     const next = withFields(shape, fields);
-    if (shape) this.batch(() => this.#batch.set(name, next), options);
+    if (shape) this.#put(id, next, options);
     return Boolean(shape);
   }
 
   /** @param {string} id @param {StepOptions} [options] */
   deleteShape(id, options) {
-    this.batch(() => this.#batch.set(nameOfId(id), undefined), options);
+    this.#put(checkId(id), undefined, options);
+  }
+
+  #put(id, fields, options) {
+    this.batch(() => this.#batches.at(-1).set(id, fields), options);
   }
 
   /**
@@ -240,15 +248,18 @@ export class Editor extends Emitter {
    */
   batch(change, options = {}) {
     checkOptions(options, 'sameStep');
-    if (this.#batch) return void change();
-    const batch = (this.#batch = new Map());
+    const outer = this.#batches.at(-1);
+    const batch = new Map();
+    this.#joinsStep = Boolean(options.sameStep || (outer && this.#joinsStep));
+    this.#batches.push(batch);
     try {
       if (change() instanceof Promise) throw new TypeError('a batch cannot be async');
     } finally {
-      this.#batch = undefined;
+      this.#batches.pop();
     }
-    const changes = [...batch].flatMap(([name, fields]) => this.#shapes.change(name, fields && { fields }));
-    this._change(changes, options);
+    if (outer) return batch.forEach((fields, id) => outer.set(id, fields));
+    const changes = [...batch].flatMap(([id, fields]) => this.#shapes.change(`${id}$`, fields && { fields }));
+    this._change(changes, { sameStep: this.#joinsStep });
   }
 
   /**
@@ -373,9 +384,10 @@ export class Editor extends Emitter {
    * @returns {number[]} The ops of the new versions.
    */
   _change(changes, { sameStep } = {}, removes = {}) {
+    if (!sameStep) this.#steps.end(); // also if nothing changes, as in the first move of a drag that snaps to a grid
     if (!changes.length) return [];
     const { step, ops } = this.#apply(changes, removes);
-    this.#steps.add(step, sameStep);
+    this.#steps.add(step);
     this.#stepped();
     return ops;
   }
@@ -389,6 +401,7 @@ export class Editor extends Emitter {
   // ---- steps ----------------------------------------------------------------------------------------------------------
 
   #revert(steps) {
+    if (this.#batches.length) throw new TypeError('undo() and redo() cannot be part of a batch');
     const changeTo = (name, state) =>
       hasId(name) ? this.#shapes.change(name, state) : [{ name, data: state?.fields.data }];
     const apply = (wanted) => this.#apply([...wanted].flatMap(([name, state]) => changeTo(name, state))).step;

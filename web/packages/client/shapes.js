@@ -10,6 +10,7 @@ const TIE_US = 1_000; // two people who outbid the same stamp should not choose 
  * @typedef {object} State
  * @property {Record<string, any>} fields
  * @property {Map<string, any>} [stamps] By field, also for removed ones: the change that has given it its value.
+ * @property {Map<string, any>} [stored] In a step of undo: the stamps that others know, if `stamps` has older ones in their place.
  * @property {number} [created]
  * @property {any} [version] A stroke with its version key.
  */
@@ -25,10 +26,10 @@ export const nameWithId = ({ data }) =>
 export const hasId = (name) => name.endsWith('$');
 
 /** @param {string} id */
-export function nameOfId(id) {
+export function checkId(id) {
   if (typeof id !== 'string' || !id || id.length > ID_LENGTH_MAX)
     throw new TypeError(`the id of a shape must be a string of 1 to ${ID_LENGTH_MAX} characters`);
-  return `${id}$`;
+  return id;
 }
 
 /** Without recursion, because others choose the depth. @template T @param {T} value @returns {T} */
@@ -49,6 +50,21 @@ const valueOf = (fields, name) => (Object.hasOwn(fields, name) ? fields[name] : 
 const differences = (a, b) =>
   Object.keys({ ...a, ...b }).filter((name) => !isEqual(valueOf(a, name), valueOf(b, name)));
 
+/** JSON would turn these into null or {}, for everybody. @param {string} name @param {unknown} value */
+function onlyJson(name, value) {
+  if ((typeof value === 'number' && !Number.isFinite(value)) || value instanceof Map || value instanceof Set)
+    throw new TypeError(`${name} is ${value}, which JSON cannot hold`);
+  return value;
+}
+
+/** @template {Map<string, any>} M @param {M} map @returns {M} */
+function readOnly(map) {
+  const value = () => {
+    throw new TypeError('shapes is a snapshot: use setShape() or deleteShape()');
+  };
+  return Object.defineProperties(map, { set: { value }, delete: { value }, clear: { value } });
+}
+
 /**
  * A shape's fields after a change, as others will get them. It shares nothing with `changes`.
  *
@@ -59,7 +75,7 @@ const differences = (a, b) =>
 export function withFields(fields, changes) {
   if (Object.prototype.toString.call(changes) !== '[object Object]')
     throw new TypeError('the fields of a shape must be a plain object');
-  const values = JSON.parse(JSON.stringify(changes));
+  const values = JSON.parse(JSON.stringify(changes, onlyJson));
   const next = { ...fields, ...values };
   for (const name in changes) if (!Object.hasOwn(values, name)) delete next[name];
   return frozen(next);
@@ -137,7 +153,7 @@ export class Shapes {
   }
 
   get all() {
-    return (this.#all ??= new Map(this.ids.map((id) => [id, this.get(`${id}$`).fields])));
+    return (this.#all ??= readOnly(new Map(this.ids.map((id) => [id, this.get(`${id}$`).fields]))));
   }
 
   /** Merges the versions of some shapes again. @param {Set<string>} names It is emptied. */
@@ -178,7 +194,7 @@ export class Shapes {
     const { fields } = wanted;
     const time = Math.floor(1_000 * this.#clock.now());
     const { created = (this.#created = Math.max(time, this.#created + 1)), stamps: old, version } = now ?? wanted;
-    const stamps = new Map(old);
+    const stamps = new Map(now ? old : (wanted.stored ?? old));
     let isMoving = false;
     if (now) {
       const names = differences(now.fields, fields);

@@ -22,16 +22,19 @@ function reverted({ before, after }, now) {
   if (!after || !now) return after ? undefined : (now ?? before);
   const isUntouched = (/** @type {string} */ name) => stampOf(now, name) === stampOf(after, name);
   const names = [...now.stamps.keys()];
-  if (!before) return names.every(isUntouched) ? undefined : now;
+  if (!before) return names.every(isUntouched) && now.created === after.created ? undefined : now;
   const own = names.filter((name) => isUntouched(name) && stampOf(before, name) !== stampOf(after, name));
   if (own.length === 0) return now;
   const { fields } = mergeFields([
     now,
     { fields: before.fields, stamps: new Map(own.map((name) => [name, Infinity])) },
   ]);
-  const stamps = new Map(now.stamps);
-  for (const name of own) stamps.set(name, stampOf(before, name));
-  return { ...now, fields, stamps };
+  const [stamps, stored] = [new Map(now.stamps), new Map(now.stored ?? now.stamps)];
+  for (const name of own) {
+    stamps.set(name, stampOf(before, name));
+    stored.set(name, stored.get(name) + 1);
+  }
+  return { ...now, fields, stamps, stored };
 }
 
 /** The steps that an Editor can undo and redo. A field's stamp tells whether it still has the value that a step has given it. */
@@ -47,9 +50,18 @@ export class UndoSteps {
    */
   #aliases = new Map();
 
-  /** @param {Step} step @param {boolean} [isSameStep] */
-  add(step, isSameStep) {
-    const joined = (isSameStep && this.undo.pop()) || new Map();
+  /** Whether the next change joins the last step. */
+  #isOpen = false;
+
+  /** The next change begins a step. */
+  end() {
+    this.#isOpen = false;
+  }
+
+  /** @param {Step} step */
+  add(step) {
+    const joined = this.#isOpen ? this.undo.pop() : new Map();
+    this.#isOpen = true;
     for (const [name, difference] of step) {
       const [before, after] = [difference.before, difference.after].map((state) => this.#resolve(name, state));
       joined.set(name, { before: joined.has(name) ? reverted(joined.get(name), before) : before, after });
@@ -67,6 +79,7 @@ export class UndoSteps {
    * @returns {boolean} False if there was none.
    */
   revert(steps, stateOf, apply) {
+    this.end();
     while (steps.length > 0) {
       const wanted = new Map();
       for (const [name, difference] of steps.pop()) {
@@ -104,6 +117,6 @@ export class UndoSteps {
     const stamps = new Map(state.stamps);
     for (const [field, stamp] of alias.meant)
       if (stamps.get(field) === alias.actual.get(field)) stamps.set(field, stamp);
-    return { ...state, stamps };
+    return { ...state, stamps, stored: state.stamps };
   }
 }

@@ -28,7 +28,7 @@ export function useOpened(open) {
     queueMicrotask(() => begin().catch((error) => isOver || setResult({ open, error })));
     return () => {
       isOver = true;
-      value?.close();
+      queueMicrotask(() => value?.close()); // React ends the children later, and they may still clear their presence
       setResult({});
     };
   }, [open]);
