@@ -123,6 +123,14 @@ it('drawings share a connection, and end with their providers', async (test) => 
   assert.deepEqual(await socketsOf(page), ['closed', 'closed']);
 });
 
+it('a component clears its presence when it ends together with its provider', async (test) => {
+  const ann = await open(test, { channels: ['dialog'], hasDialog: true });
+  const bob = await open(test, { channels: ['dialog'], token: tokenOf('Bob') });
+  await shows(bob, '.people', 'Ann dialog');
+  await ann.evaluate(() => globalThis.change({ hasDialog: false }));
+  await shows(bob, '.people', 'Ann undefined');
+});
+
 it('the name and the token follow their props, and a new function fetches no token', async (test) => {
   const channels = ['props'];
   const ann = await open(test, { channels, name: 'Ann', token: undefined });

@@ -1,5 +1,5 @@
 // An application with one component for each hook. Each tells `rendered()` when it renders.
-import { StrictMode } from 'react';
+import { StrictMode, useEffect } from 'react';
 import { DrawingProvider, InkmeshProvider } from 'inkmesh-client/react';
 import { useDrawing, usePeople, useSaving, useShape, useShapeIds, useShapes, useUndo } from 'inkmesh-client/react';
 
@@ -41,7 +41,16 @@ function Saving() {
   return <output>{status}{error && ` ${error.code}`}</output>;
 }
 
-export function App({ channels, ...options }) {
+function Dialog() {
+  const drawing = useDrawing();
+  useEffect(() => {
+    drawing.setPresence({ at: 'dialog' });
+    return () => drawing.setPresence({ at: undefined });
+  }, [drawing]);
+  return null;
+}
+
+export function App({ channels, hasDialog, ...options }) {
   return (
     <StrictMode>
       <InkmeshProvider {...options}>
@@ -52,6 +61,7 @@ export function App({ channels, ...options }) {
             </DrawingProvider>
           </section>
         ))}
+        {hasDialog && <DrawingProvider channel={channels[0]}><Dialog /></DrawingProvider>}
       </InkmeshProvider>
     </StrictMode>
   );

@@ -7,7 +7,11 @@ test('thousands of new shapes are stored in parts, and the page can work in betw
   const elements = [];
   const published = [];
   const api = { getSceneElementsIncludingDeleted: () => elements, getAppState: () => ({}) };
-  const versions = { newest: () => undefined, publish: (element) => published.push(element.id) && element };
+  const versions = {
+    newest: () => undefined,
+    next: (e) => ({ data: { e }, own: e }),
+    write: (changes) => published.push(...changes.map(({ data }) => data.e.id)),
+  };
   const excalidraw = { restore: (element) => element };
   const people = { live: { get: () => undefined } };
   const scene = new Scene(/** @type {any} */ (api), /** @type {any} */ ({ client: {}, versions, people, excalidraw }));

@@ -10,6 +10,7 @@
 #include "base/json_writer.h"
 #include "inkmesh/problem_codes.h"
 #include "services/yjs/combine.h"
+#include "services/yjs/derived_deletions.h"
 
 namespace inkmesh::node {
 namespace {
@@ -23,7 +24,16 @@ constexpr std::size_t kStoredWholeBytesMax = 1'000;
 constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
+/// The loop reads a document for at most this much work, to find out whose deletions a step 2 has.
+constexpr std::size_t kDerivedWorkMax = std::size_t{512} << 10;
 constexpr const char* kNoMemoryForMessages = "long messages of your address take too much memory";
+
+/// True if Yjs has made these changes by itself. The history would name a person for them who has edited nothing.
+bool is_only_derived(const yjs::Outline& news, Document& document) {
+  if (!news.inserted.empty() || !document.use_updates()) return false;
+  const DocumentContent::Updates updates = document.content().after({});
+  return updates.work() <= kDerivedWorkMax && yjs::are_derived(updates.all, news.deletions);
+}
 
 /// True if the document has some of the update's clocks.
 bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
@@ -283,7 +293,7 @@ void Person::accept(const EditRequest& edit) {
 bool Person::upload(const EditRequest& edit, Receipts::Pending& pending) {
   const yjs::Summary& stored = document_->content().summary();
   const yjs::Outline lacking = stored.lacking(edit.update->outline);
-  if (lacking.empty()) return true;
+  if (lacking.empty() || (edit.is_step2 && is_only_derived(lacking, *document_))) return true;
   const std::vector<SharedBytes> pieces = news_in(edit.update, stored);
   std::size_t bytes = uploads_.pending_bytes(document_->conn()) + lacking.ranges() * kStoredRangeBytes;
   for (const SharedBytes& piece : pieces)

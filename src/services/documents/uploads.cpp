@@ -23,8 +23,8 @@ constexpr std::size_t kWaitingBytesMax = std::size_t{64} << 10;
 /// A node that cannot take a stroke now, because its disk is behind for example, is asked again for so long. Then the client is sent away.
 constexpr MonotonicMs kRetryForMs = 10'000;
 constexpr MonotonicMs kRetryMsMin = 50;
-/// An author's name is repeated after so long, because earlier strokes leave the history first.
-constexpr MonotonicMs kLabelAgainMs = 60'000;
+/// An author's name is repeated after so long, because earlier strokes expire, or are erased with the history.
+constexpr MonotonicMs kLabelAgainMs = 1'000;
 
 /// What a batch of that size counts for its address. Short ones are bounded by the limits above.
 std::size_t long_part(std::size_t bytes) {

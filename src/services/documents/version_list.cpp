@@ -13,7 +13,7 @@ namespace {
 constexpr TimeUs kVersionPauseUs = 5'000'000;
 /// Versions end at multiples of this, so that further edits do not change earlier versions.
 constexpr TimeUs kVersionLengthUs = 60'000'000;
-/// In clocks. An edit that deletes so much is a version of its own.
+/// In clocks. An edit that deletes so much is a version of its own, and so many deletions in a row begin one.
 constexpr std::uint64_t kLargeDeletion = 20;
 constexpr std::size_t kSentRangesMax = 1'000;
 
@@ -74,10 +74,14 @@ std::vector<Version> VersionList::group(TimeUs since) {
   std::vector<Version> versions;
   // From the newest edit back, so that a page can end as soon as it is full.
   std::map<const Author*, std::size_t> open;
+  std::map<const Author*, std::uint64_t> deleted_in_a_row;
   TimeUs last_ts = 0;
   for (auto edit = edits_.rbegin(); edit != edits_.rend() && edit->ts > since; last_ts = (edit++)->ts) {
     const bool is_large = edit->deleted >= kLargeDeletion;
     if (is_large) open.clear();
+    std::uint64_t& deleted = deleted_in_a_row[edit->author];
+    if (edit->added != 0 && deleted >= kLargeDeletion) open.erase(edit->author);
+    deleted = edit->added != 0 ? 0 : capped_sum(deleted, edit->deleted);
     auto run = open.find(edit->author);
     const bool continues = run != open.end() && versions[run->second].first_ts - edit->ts <= kVersionPauseUs &&
                            versions[run->second].ts / kVersionLengthUs == edit->ts / kVersionLengthUs;

@@ -48,20 +48,24 @@ it('from the answer on, each node refuses the strokes, files and updates of a li
   const room = `${owner.prefix}all`;
   const channel = `yjs:${room}`;
   const link = await editLink({ room });
+  const board = `drawing_${owner.prefix}all`;
+  const boardLink = await editLink({ channel: board });
   const writes = (node, token) =>
     Promise.all([
-      draw(node, token, channel),
-      call(node, token, `/channels/${channel}/files`, `${Math.random()}`),
+      draw(node, token === link ? boardLink : token, board),
+      call(node, token === link ? boardLink : token, `/channels/${board}/files`, `${Math.random()}`),
       call(node, token, `/documents/${room}`, insertion()),
     ]);
   assert.equal(await call(cluster.nodes[0], link, `/channels/${channel}/freeze`), '403 right_missing');
   await backEnd.freeze({ room });
+  await backEnd.freeze(board);
   for (const node of [...cluster.nodes].reverse()) {
     assert.deepEqual(await writes(node, link), [FROZEN, FROZEN, FROZEN], node.id);
     assert.deepEqual(await writes(node, owner.token), ['201', '201', '201'], node.id);
   }
   assert.equal(await call(cluster.nodes[0], link, `/channels/${channel}/unfreeze`), '403 right_missing');
   await backEnd.unfreeze(channel);
+  await backEnd.unfreeze(board);
   for (const node of cluster.nodes) assert.deepEqual(await writes(node, link), ['201', '201', '201'], node.id);
 });
 

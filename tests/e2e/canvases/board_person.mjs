@@ -37,6 +37,7 @@ class FakeExcalidraw {
   onChange = (listener) => this.#listen('change', listener);
   onPointerDown = (listener) => this.#listen('pointerDown', listener);
   onScrollChange = () => () => {};
+  onUserFollow = () => () => {};
 
   updateScene({ elements, appState }) {
     this.elements = elements ?? this.elements;

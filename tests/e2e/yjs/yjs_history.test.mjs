@@ -132,6 +132,30 @@ describe('versions', () => {
     assert.deepEqual(['added', 'deleted'].map((count) => versions.reduce((sum, version) => sum + version[count], 0)), [7, 4]);
   });
 
+  it('name nobody for what Yjs deletes by itself after concurrent edits', async () => {
+    const docs = [1, 2].map((value) => {
+      const doc = new Y.Doc();
+      doc.getMap('map').set('key', value);
+      return doc;
+    });
+    for (const doc of docs) assert.equal((await post('bystander', updateOf(doc))).status, 201);
+    const first = await open('bystander', { sub: 'cat' }).synced();
+    const copy = docOf(updateOf(first.doc));
+    const back = await open('bystander', { sub: 'cat', doc: copy }).saved();
+    leave(first, back);
+    assert.deepEqual((await versionsOf('bystander')).filter(({ user }) => user === 'cat'), []);
+  });
+
+  it('include a sentence that was deleted letter by letter', async () => {
+    const page = await open('backspace').synced();
+    const sentence = 'Dear parents, the trip is on Monday at nine.';
+    page.write(sentence);
+    await page.saved();
+    for (let left = sentence.length; left > 0; await page.saved()) page.doc.getText('text').delete(--left, 1);
+    leave(page);
+    assert.ok((await textsOf('backspace')).includes(sentence));
+  });
+
   it('are refused to viewers, and so is a wrong request', async () => {
     for (const query of ['', '?at=1', '?recorded=1'])
       assert.equal((await callHistory(nodes[0], 'whole', { query, token: token('read') })).status, 403);

@@ -164,15 +164,19 @@ class Step:
     def __init__(self) -> None:
         self._changes: list[str] = []  # as JSON, because the caller may change its objects
 
+    def _add(self, method: str, id: str, **more: Any) -> None:
+        _check("an id", isinstance(id, str) and id, "a string that is not empty")
+        self._changes.append(_json({"method": method, "id": id, **more}))
+
     def set_shape(self, id: str, fields: dict[str, Any]) -> None:
-        self._changes.append(_json({"method": "PUT", "id": id, "fields": fields}))
+        self._add("PUT", id, fields=fields)
 
     def update_shape(self, id: str, fields: dict[str, Any], *, unset: Iterable[str] = ()) -> None:
         _check("unset", not isinstance(unset, str), "a list of names")
-        self._changes.append(_json({"method": "PATCH", "id": id, "fields": fields, "unset": list(unset)}))
+        self._add("PATCH", id, fields=fields, unset=list(unset))
 
     def delete_shape(self, id: str) -> None:
-        self._changes.append(_json({"method": "DELETE", "id": id}))
+        self._add("DELETE", id)
 
 
 def channel_of_room(room: str) -> str:

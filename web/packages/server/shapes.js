@@ -1,4 +1,5 @@
 // Shapes with fields. The nodes merge and publish them.
+import { checkId } from '../client/shapes.js';
 import { jsonOf } from './arguments.js';
 import { CallError, objectOf } from './nodes.js';
 
@@ -9,18 +10,18 @@ export class Step {
 
   /** @param {string} id @param {T} fields */
   setShape(id, fields) {
-    this._changes.push(jsonOf({ method: 'PUT', id, fields }));
+    this._changes.push(jsonOf({ method: 'PUT', id: checkId(id), fields }));
   }
 
   /** @param {string} id @param {{[name in keyof T]?: T[name] | undefined}} fields */
   updateShape(id, fields) {
     const unset = Object.keys(fields).filter((name) => fields[name] === undefined);
-    this._changes.push(jsonOf({ method: 'PATCH', id, fields, unset }));
+    this._changes.push(jsonOf({ method: 'PATCH', id: checkId(id), fields, unset }));
   }
 
   /** @param {string} id */
   deleteShape(id) {
-    this._changes.push(jsonOf({ method: 'DELETE', id }));
+    this._changes.push(jsonOf({ method: 'DELETE', id: checkId(id) }));
   }
 }
 

@@ -152,7 +152,7 @@ async function start() {
   };
   frame.on('access', askRight);
   void askRight();
-  installPaperMenu({ drawing, frame, texts });
+  installPaperMenu({ drawing, frame, texts, say });
   refuseFiles(() => say(texts.padNoFiles));
   installHook({ drawing, picture, live, view });
 }

@@ -3,7 +3,6 @@ import { PRINTER, installPrinting } from '../frame/paper.js';
 import { ownIcon } from '../common/icons.js';
 import { element, icon } from '../common/dom.js';
 import { saveFile } from '../common/files.js';
-import { say } from '../common/notices.js';
 import { Popup } from '../common/popup.js';
 import { around, boxOf, paint } from '../common/ink.js';
 
@@ -49,8 +48,9 @@ function wholePicture({ strokes, waiting }, sideMax) {
  * @param {import('../../packages/client/inkmesh.js').Editor} parts.drawing
  * @param {import('../frame/frame.js').Frame} parts.frame
  * @param {import('../common/texts.js').Texts} parts.texts
+ * @param {(text: string) => void} parts.say
  */
-export function installPaperMenu({ drawing, frame, texts }) {
+export function installPaperMenu({ drawing, frame, texts, say }) {
   const { print } = installPrinting(frame, () => {
     const picture = wholePicture(drawing, PAPER_PX);
     return picture ? [{ picture, isWide: picture.width > picture.height }] : [];
