@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "model/timestamp_unit.h"
 #include "server/http.h"
 
 namespace inkmesh::node {
@@ -16,7 +17,8 @@ server::HttpAction read_document_history(server::HttpRequest& request, const ser
   HistoryCall call{kind, address.drawing, request.conn, request.share, address.room};
   if (const std::string name = query.has("at") ? "at" : "before"; query.has(name)) {
     const auto ts = server::parse_whole_number(query.text(name));
-    if (!ts) throw server::BadRequest(name + " must be a time in microseconds since 1970, such as the ts of a version");
+    if (!ts || looks_like_seconds_or_ms(*ts))
+      throw server::BadRequest(name + " must be a time in microseconds since 1970, such as the ts of a version");
     call.ts = *ts;
   }
   return server::ServiceRequest::of(std::move(call));

@@ -178,6 +178,23 @@ it('an erased password does not return from the copy of the device on which it w
   await history.getByRole('document').getByText('x', { exact: true }).waitFor();
 });
 
+it('nobody’s undo brings back what was erased with the history, and open histories close', async () => {
+  const room = `${lee.prefix}undo_erased`;
+  const [hers, his] = [await open(teacher, room), await open(pupil, room, await editLink(room))];
+  await write(hers, '<p>My password is correct horse battery staple</p>');
+  await his.getByText('horse').waitFor();
+  await replaceAll(his);
+  await shows(hers, '<p>x</p>');
+  const canUndo = (page) => page.evaluate(() => globalThis.inkmesh.editor.can().undo());
+  assert.ok(await canUndo(his));
+  const hisHistory = await goBackTo(his, 'horse');
+  await press(await goBackTo(hers, 'horse'), 'Erase the history');
+  await press(hers.getByRole('dialog', { name: 'Erase the history' }), 'Remove for good');
+  await hers.getByText('Removed for good.').waitFor();
+  await hisHistory.waitFor({ state: 'detached' });
+  assert.deepEqual([await canUndo(hers), await canUndo(his)], [false, false]);
+});
+
 it('offline writing stays in its paragraph after going back, or becomes one of its own if that was deleted', async () => {
   const room = `${lee.prefix}offline`;
   const link = await editLink(room);

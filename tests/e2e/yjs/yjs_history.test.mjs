@@ -160,7 +160,7 @@ describe('versions', () => {
     for (const query of ['', '?at=1', '?recorded=1'])
       assert.equal((await callHistory(nodes[0], 'whole', { query, token: token('read') })).status, 403);
     assert.equal((await erase('whole', 'write')).status, 403);
-    for (const query of ['?at=now', '?at=1&before=2', '?recorded=0', '?after=1']) assert.equal((await history('whole', query)).status, 400);
+    for (const query of ['?at=now', `?at=${Date.now()}`, '?at=1&before=2', '?recorded=0', '?after=1']) assert.equal((await history('whole', query)).status, 400);
     assert.deepEqual(await versionsOf('unused'), []);
     assert.equal((await erase('unused')).status, 200);
     await call('DELETE', '/documents/unused');

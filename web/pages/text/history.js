@@ -1,6 +1,7 @@
 // The history on the text page: its button, going back, and making room.
 import { ySyncPluginKey, yUndoPluginKey } from '@tiptap/y-tiptap';
 import { iconButton } from '../common/dom.js';
+import { say } from '../common/notices.js';
 import { language } from '../common/texts.js';
 import { showUndoNotice } from '../history/undo_notice.js';
 import { forgetRestoredDeletions, restoreFragment } from './restore.js';
@@ -36,6 +37,8 @@ export function offerHistory(texts, { frame, editor, provider, facts, room }) {
     },
   };
 
+  let hideUndo = () => {};
+
   /** One edit for undo, with the title. @param {import('./versions/content.js').Content} content */
   const restore = ({ title, doc }) => {
     if (!editor.isEditable) return;
@@ -50,14 +53,27 @@ export function offerHistory(texts, { frame, editor, provider, facts, room }) {
     undoManager.stopCapturing();
     editor.commands.focus('start');
     if (undoManager.undoStack.length === depth) return;
-    const hide = showUndoNotice(texts, () => editor.chain().focus().undo().run(), { frame, drawing });
-    undoManager.once('stack-item-added', hide); // a later edit, or the redo item of an undo
+    hideUndo = showUndoNotice(texts, () => editor.chain().focus().undo().run(), { frame, drawing });
+    undoManager.once('stack-item-added', hideUndo); // a later edit, or the redo item of an undo
   };
 
   const erase = async () => {
     const { eraseHistory } = await import('./versions/erase.js');
-    return eraseHistory(texts, provider, calls);
+    if (!(await eraseHistory(texts, provider, calls))) return false;
+    provider.setAwarenessField('erasedAt', Date.now());
+    say(texts.removed);
+    return true;
   };
+  // Undo and an open history have deleted text, too. So the page that erases tells all pages, itself included.
+  const erasures = new Set([undefined]);
+  provider.awareness.on('change', () => {
+    const { size } = erasures;
+    for (const { erasedAt } of provider.awareness.getStates().values()) erasures.add(Number(erasedAt) || undefined);
+    if (erasures.size === size) return;
+    undoManager.clear();
+    hideUndo();
+    if (view && !view.isClosed) view.close();
+  });
   frame.offerRoom(erase);
 
   /** @type {import('./versions/view.js').TextHistory | undefined} */

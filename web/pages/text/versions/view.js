@@ -50,8 +50,7 @@ export class TextHistory extends /** @type {any} */ (HistoryPage) {
     const scroller = { className: 'history-text', tabIndex: 0, role: 'document', ariaLabel: texts.text };
     this.picture.append(element('div', scroller, this.#sheet));
     if (parts.erase) {
-      const onclick = async () => (await parts.erase()) && this.close();
-      this.panel.offer(texts.eraseHistory, onclick);
+      this.panel.offer(texts.eraseHistory, parts.erase);
     }
     const { provider } = parts;
     const listSoon = () => this.#listSoon();
