@@ -150,6 +150,7 @@ export class WholeSteps {
     const [first, count] = nameWithId(stroke) && Array.isArray(data.step) ? data.step : [];
     const isPart = Number.isInteger(first) && Number.isInteger(count) && first <= op && op < first + count;
     if (!isPart || client === this.#inkmesh.client) return;
+    /** @type {Author} */
     const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
     const { passed, steps } = author;
     if (first < passed?.first || passed?.ops.has(op)) return;
