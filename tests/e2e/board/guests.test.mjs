@@ -275,10 +275,15 @@ it('a colleague continues in a text with the link when his token is refused, and
   await signIn(colleague, await invite(cluster, 'cem'));
   await open(colleague, text.link);
   await page.locator('#avatars [title="cem"]').waitFor();
-  await page.evaluate(() => globalThis.inkmesh.provider.on('synced', () => (globalThis.isSyncedAgain = true)) && undefined);
+  await page.evaluate(() => globalThis.inkmesh.provider.on('authenticated', () => (globalThis.isAdmittedAgain = true)) && undefined);
   await revokePerson(cluster, 'cem');
-  await page.waitForFunction(() => globalThis.isSyncedAgain);
+  await page.waitForFunction(() => globalThis.isAdmittedAgain);
+  await page.evaluate(() => globalThis.inkmesh.editor.commands.insertContent('As a guest'));
   await saved(page);
+  const room = await page.evaluate(() => globalThis.inkmesh.provider.configuration.name);
+  const headers = { authorization: `Bearer ${cluster.adminToken}` };
+  const { versions } = await (await fetch(`${node.http}/document-history/${encodeURIComponent(room)}`, { headers })).json();
+  assert.deepEqual([versions.at(-1).added >= 10, versions.at(-1).user], [true, undefined]);
 
   // The page may have dropped the revoked sign-in by now, and then there would be nobody to sign out.
   await signIn(colleague, await invite(cluster, 'dan'));
