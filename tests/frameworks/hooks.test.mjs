@@ -34,7 +34,7 @@ let renderOnServer;
 before(async () => {
   cluster = await Cluster.start({ nodes: 1, prepare: requireTokens });
   stage = await new Stage().start();
-  const optimized = compiled(plain, ['Item', 'List', 'All', 'People', 'Undo', 'Saving', 'App']);
+  const optimized = compiled(plain, ['Item', 'List', 'All', 'People', 'Undo', 'Saving', 'Dialog', 'App']);
   scripts = { 'as written': await bundle(plain + IN_PAGE), 'after React Compiler': await bundle(optimized + IN_PAGE) };
   const server = `${plain}
     import { renderToString } from 'react-dom/server';
