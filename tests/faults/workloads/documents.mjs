@@ -1,5 +1,6 @@
 // Two Yjs documents. People type into one with y-websocket, and must converge. A back end posts edits to the other, which has no client that
 // could send a lost edit again.
+import { latest } from '../../compat/released.mjs';
 import { Person, Y } from '../../e2e/support/yjs_people.mjs';
 import { Workload, answerOf, everywhere } from './workload.mjs';
 
@@ -102,6 +103,7 @@ export class Documents extends Workload {
 
   /** Each post adds a word. A repeated one can count twice, so a version has at most the letters that were counted. */
   async readHistory(host) {
+    if (host.program === latest.program) return true; // the last release keeps none
     const before = await completeText(host, 'posted');
     const history = await sampleHistory(host, 'posted');
     const after = await completeText(host, 'posted');
