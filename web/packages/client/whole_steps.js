@@ -94,7 +94,10 @@ export class WholeSteps {
       Object.entries(removes).every(
         ([from, [range]]) => from.endsWith(VERSION) || numbers.has(`${from} ${range?.[0]}`),
       );
-    this.#take(strokes, ({ held }) => held.at(-1).ts < recently || !held.every(canWait));
+    // Only the end of a step can still be on its way. Its author has taken back any other missing stroke.
+    const hasHole = (/** @type {Author} */ { op, steps }) =>
+      [...steps.values()].some(({ first, ops }) => first + ops.size <= op);
+    this.#take(strokes, (one) => one.held.at(-1).ts < recently || hasHole(one) || !one.held.every(canWait));
   }
 
   /** Begins the wait for her steps again. @param {Author | undefined} author */
