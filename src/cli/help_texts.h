@@ -16,6 +16,7 @@ Try it on this machine:
 Run it on servers:
   inkmesh init draw.example.org 10.0.0.7 10.0.0.8 ...    write the files and keys of a new cluster
   inkmesh apply draw.example.org                         install them, or a change, on all machines
+  inkmesh status                                         show the nodes and their problems
   inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
   inkmesh invite ann                                     let a person sign in and make boards
   inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
@@ -24,8 +25,13 @@ Run it on servers:
   inkmesh backup http://127.0.0.1:8081 /backup/inkmesh   copy the whole cluster, or what has changed
 )";
 
+inline constexpr const char* kUrlHelp = "Address of a node or of a load balancer [your cluster]";
+
 inline constexpr const char* kFooter =
     "'inkmesh help COMMAND' and 'inkmesh COMMAND --help' explain a command and its options.\n"
+    "Without a URL and a token, a command uses your cluster: that of the folder of 'inkmesh init' in the working or "
+    "home\n"
+    "directory, or for root on a server, that server's. A folder can also stand in place of the URL.\n"
     "A CHANNEL is the name of a channel (drawing_demo), the name of a board with other characters ('class 7b'), or "
     "the\n"
     "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
@@ -139,8 +145,9 @@ its page. The board plan is the channel drawing_plan.
 
 inline constexpr const char* kInviteHelp = R"(Print the link with which a person signs in
 
-She then has her own boards on every device, and shares them by links. Run it as root on a server whose cluster file has
-auth.sign_in. The same NAME always leads to the same boards, so the command asks if the name is in use. Answer yes if
+She then has her own boards on every device, and shares them by links. Run it beside the folder of 'inkmesh init', or as
+root on a server. The cluster file needs auth.sign_in.
+The same NAME always leads to the same boards, so the command asks if the name is in use. Answer yes if
 she has lost her link. Capital letters count.
 
   inkmesh invite ann
@@ -182,6 +189,7 @@ node serves its clients meanwhile. Ctrl-C ends only the command, and the check g
 the right admin.
 
   inkmesh verify http://127.0.0.1:8081
+  inkmesh verify                         each node in turn, on a machine that reaches their own addresses
 
 The exit code is 0 if everything is undamaged or repaired, and 1 if strokes are lost or still wait for another node.
 )";

@@ -2,7 +2,6 @@
 #include "cli/program.h"
 
 #include <sys/prctl.h>
-#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -24,8 +23,8 @@
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_url.h"
-#include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
+#include "cli/common/target.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "cli/help_texts.h"
@@ -107,13 +106,40 @@ void add_token(CLI::App& command, std::string& token) {
   add(command, "--token", token, "Token for a cluster with auth", "TOKEN")->envname("INKMESH_TOKEN");
 }
 
-void add_url_of_service(CLI::App& command, std::string& url) {
-  add(command, "URL", url, "Address of a node or of a load balancer; optional for root on a server", "")
-      ->required(::access(kServiceConfig, R_OK) != 0);
+/// Moves each argument to the next place if the first one is no URL. `positionals`: of the command, URL first.
+void skip_missing_url(const std::vector<CLI::Option*>& positionals) {
+  std::vector<std::string> words;
+  std::size_t required = 0;
+  for (const CLI::Option* const option : positionals) {
+    words.insert(words.end(), option->results().begin(), option->results().end());
+    required += option->get_required() ? 1U : 0U;
+  }
+  const bool takes_any_number = positionals.back()->get_allow_extra_args();
+  if (words.size() == positionals.size() && !takes_any_number) return;
+  // The address of a page could also be a CHANNEL, but may be that of another cluster.
+  const bool is_url = words.size() > required
+                          ? looks_like_address(words[0])
+                          : words[0].find("://") != std::string::npos || is_cluster_folder(words[0]);
+  if (is_url) return;
+  for (CLI::Option* const option : positionals)
+    option->clear();
+  for (std::size_t i = 0; i < words.size(); ++i)
+    positionals[std::min(i + 1, positionals.size() - 1)]->add_result(words[i]);
+}
+
+/// The first argument of a command, which may be left out: see find_target().
+void add_url(CLI::App& command, std::string& url, const std::string& help = kUrlHelp) {
+  const auto take = [&command, &url](const CLI::results_t& /*words*/) {
+    const std::vector<CLI::Option*> positionals = command.get_options(std::mem_fn(&CLI::Option::get_positional));
+    skip_missing_url(positionals);
+    if (*positionals.front()) url = positionals.front()->results().front();
+    return true;
+  };
+  command.add_option("URL", take, help)->check(not_empty);
 }
 
 void add_channel(CLI::App& command, ChannelArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
+  add_url(command, arguments.url);
   command.add_flag("--stay", arguments.stay, "Use only this address, because it is a load balancer's");
   add_token(command, arguments.token);
   add_channel_name(command, arguments);
@@ -246,13 +272,13 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
 
 void describe_invite(CLI::App& command, InviteArguments& arguments) {
   add(command, "NAME", arguments.name, "The person, as others will see her: ann, or 'Ms Lee'", "")->required();
-  add(command, "-c,--config", arguments.config, "The cluster file [that of the service, or cluster.yaml]", "FILE")
+  add(command, "-c,--config", arguments.config, "The cluster file [that of your cluster, or cluster.yaml]", "FILE")
       ->check(not_empty);
   command.add_flag("-y,--yes", arguments.yes, "Do not ask if the name is in use: this is the same person");
 }
 
 void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
-  add_url_of_service(command, arguments.url);
+  add_url(command, arguments.url);
   add_token(command, arguments.token);
   add(command, "--user", arguments.user, "Revoke the tokens of this user (sub)", "ID");
   CLI::Option* id = add(command, "--jti", arguments.token_id, "Revoke the tokens with this id", "ID");
@@ -270,7 +296,7 @@ void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
 }
 
 void describe_status(CLI::App& command, StatusArguments& arguments) {
-  add_url_of_service(command, arguments.url);
+  add_url(command, arguments.url);
   add_token(command, arguments.token);
   command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
   command.add_flag("--check", arguments.check, "Exit with 0 only if all nodes answer and have no problem");
@@ -282,14 +308,14 @@ void describe_status(CLI::App& command, StatusArguments& arguments) {
 }
 
 void describe_verify(CLI::App& command, VerifyArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of the node, and not of a load balancer", "")->required();
+  add_url(command, arguments.url, "Address of the node, and not of a load balancer [each node of your cluster]");
   add_token(command, arguments.token);
   command.add_flag("--no-wait", arguments.no_wait, "Start the scrub, and do not wait for its end");
   command.add_flag("-q,--quiet", arguments.quiet, "Print only damage and failures");
 }
 
 void describe_give_up(CLI::App& command, GiveUpArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node that stays, or of a load balancer", "")->required();
+  add_url(command, arguments.url);
   add(command, "NODE", arguments.nodes, "Ids of all removed nodes that are down", "");
   command.add_flag("--disk-loss", arguments.disk_loss,
                    "In place of nodes: end the warning that too many disks were lost");
@@ -354,8 +380,7 @@ void describe_delete(CLI::App& command, DeleteArguments& arguments) {
 }
 
 CLI::Option* add_listing(CLI::App& command, ListingArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer, or a node's admin address", "")
-      ->required();
+  add_url(command, arguments.url, "Address of a node or of a load balancer, or an admin address [your cluster]");
   add_token(command, arguments.token);
   command.add_flag("--json", arguments.json, "Print a line of JSON for each entry");
   return add(command, "--prefix", arguments.prefix, "Only channels and rooms with this prefix; yjs/TEXT: only rooms",
@@ -390,7 +415,7 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
 }
 
 void describe_backup(CLI::App& command, BackupArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
+  add(command, "URL", arguments.url, kUrlHelp, "");
   add(command, "FOLDER", arguments.folder, "The backup, on a local disk; the first run creates it", "");
   add_token(command, arguments.token);
   CLI::Option* check = command.add_flag("--check", arguments.check, "Check the backup instead; takes only FOLDER");
@@ -415,7 +440,7 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
 
 void describe_restore(CLI::App& command, RestoreArguments& arguments) {
   add(command, "FOLDER", arguments.folder, "A backup or a node's store, which stays unchanged", "")->required();
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer; optional for root on a server", "");
+  add(command, "URL", arguments.url, kUrlHelp, "")->check(not_empty);
   add_token(command, arguments.token);
   command.add_flag("-y,--yes", arguments.yes, "Do not ask before restoring a folder of another cluster");
   add(command, "-c,--config", arguments.config, "The cluster file. With a URL, its secret signs the token", "FILE");
@@ -474,13 +499,10 @@ void add_command(CLI::App& program, std::function<int()>& chosen, const char* na
   command->callback([&chosen, arguments, run] { chosen = [arguments, run] { return run(*arguments); }; });
 }
 
-/// Runs the command with the token that root can sign on a server, unless it was given one. That token expires after a day, so this is not
-/// for commands that may run forever.
-template <typename Arguments, int (*run)(const Arguments&)>
-int with_own_token(const Arguments& given) {
-  Arguments arguments = given;
-  arguments.token = token_for(given.url, given.token, {});
-  return run(arguments);
+/// Runs the command with the URL and the token of find_target().
+template <unsigned purpose, typename Arguments, int (*run)(const Arguments&)>
+int at_target(const Arguments& given) {
+  return run(with_target(given, purpose));
 }
 
 /// An error repeats a misplaced word of the command line, which may have a token or a password.
@@ -541,19 +563,23 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);
   add_command(program, chosen, "token", kTokenHelp, describe_token, run_token);
   add_command(program, chosen, "invite", kInviteHelp, describe_invite, run_invite);
-  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, run_revoke);
+  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke,
+              at_target<kChanges, RevokeArguments, run_revoke>);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
-  add_command(program, chosen, "verify", kVerifyHelp, describe_verify, with_own_token<VerifyArguments, run_verify>);
+  add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
   add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up,
-              with_own_token<GiveUpArguments, run_give_up_any>);
-  add_command(program, chosen, "tail", kTailHelp, describe_tail, run_tail);
-  add_command(program, chosen, "draw", kDrawHelp, describe_draw, run_draw);
+              at_target<kChanges, GiveUpArguments, run_give_up_any>);
+  add_command(program, chosen, "tail", kTailHelp, describe_tail, at_target<kRunsLong, TailArguments, run_tail>);
+  add_command(program, chosen, "draw", kDrawHelp, describe_draw,
+              at_target<kChanges | kRunsLong, DrawArguments, run_draw>);
   add_command(program, chosen, "export", kExportHelp, describe_export, run_export_from_any);
-  add_command(program, chosen, "import", kImportHelp, describe_import, with_own_token<DrawArguments, run_import>);
-  add_command(program, chosen, "clear", kClearHelp, describe_clear, with_own_token<ClearArguments, run_clear>);
-  add_command(program, chosen, "delete", kDeleteHelp, describe_delete, with_own_token<DeleteArguments, run_delete>);
-  add_command(program, chosen, "list", kListHelp, describe_list, with_own_token<ListArguments, run_list>);
-  add_command(program, chosen, "changes", kChangesHelp, describe_changes, run_changes);
+  add_command(program, chosen, "import", kImportHelp, describe_import, at_target<kChanges, DrawArguments, run_import>);
+  add_command(program, chosen, "clear", kClearHelp, describe_clear, at_target<kChanges, ClearArguments, run_clear>);
+  add_command(program, chosen, "delete", kDeleteHelp, describe_delete,
+              at_target<kChanges, DeleteArguments, run_delete>);
+  add_command(program, chosen, "list", kListHelp, describe_list, at_target<kListsNames, ListArguments, run_list>);
+  add_command(program, chosen, "changes", kChangesHelp, describe_changes,
+              at_target<kListsNames | kRunsLong, ChangesArguments, run_changes>);
   add_command(program, chosen, "backup", kBackupHelp, describe_backup, run_backup);
   add_command(program, chosen, "restore", kRestoreHelp, describe_restore, run_restore);
   add_command(program, chosen, "retire", kRetireHelp, describe_retire, run_retire);

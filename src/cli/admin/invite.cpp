@@ -1,6 +1,5 @@
 // inkmesh invite: prints the link with which a person signs in.
-#include <unistd.h>
-
+#include <filesystem>
 #include <iostream>
 #include <stdexcept>
 #include <string>
@@ -15,6 +14,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
+#include "cli/common/target.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
@@ -34,35 +34,33 @@ void require_plain_name(const std::string& name) {
 constexpr const char* kOtherFile =
     ". --config names another cluster file, such as data/dev/cluster.yaml for inkmesh dev --sign-in";
 
-std::string invite_config(const std::string& given) {
-  if (!given.empty()) return given;
-  for (const char* path : {kServiceConfig, "cluster.yaml"}) {
-    if (::access(path, F_OK) == 0) return path;
+OwnCluster inviting_cluster(const std::string& given) {
+  if (std::optional<OwnCluster> own = given.empty() ? find_own_cluster() : std::nullopt) return std::move(*own);
+  const std::filesystem::path file = given.empty() ? "cluster.yaml" : given;
+  if (given.empty() && !std::filesystem::exists(file)) {
+    throw UsageError(std::string("found neither a folder of inkmesh init, nor ") + kServiceConfig +
+                     ", nor cluster.yaml" + kOtherFile);
   }
-  throw UsageError(std::string("found neither ") + kServiceConfig + " nor cluster.yaml" + kOtherFile);
+  return {file, config::load_cluster(file)};
 }
 
 /// Why the name may be another person's already. Empty: it is new, and the nodes have noted it now.
-std::string claim_name(const ClusterConfig& cluster, const std::string& name) {
-  const std::string token = own_admin_token(cluster);
-  std::string failure;
-  for (const std::string& url : urls_of(cluster)) {
-    try {
-      const ListOfPerson list = ask_list_of(name, url, token);
-      if (!list.is_empty) return "Somebody named " + printable(name) + " has been invited before, or has boards";
-      note_invitation(name, url, token);
-      if (list.is_complete) return {};
-      failure = "some nodes are down or resyncing";
-      break;
-    } catch (const std::runtime_error& error) {
-      if (failure.empty()) failure = error.what();
-    }
+std::string claim_name(const OwnCluster& own, const std::string& name) {
+  const Target target = target_in(own, {}, kReads);
+  std::string failure = "some nodes are down or resyncing";
+  try {
+    const ListOfPerson list = ask_list_of(name, target.url, target.token);
+    if (!list.is_empty) return "Somebody named " + printable(name) + " has been invited before, or has boards";
+    note_invitation(name, target.url, target.token);
+    if (list.is_complete) return {};
+  } catch (const std::runtime_error& error) {
+    failure = error.what();
   }
   return "Whether the name " + printable(name) + " is in use cannot be checked (" + failure + ")";
 }
 
-bool may_invite(const ClusterConfig& cluster, const InviteArguments& arguments) {
-  const std::string doubt = claim_name(cluster, arguments.name);
+bool may_invite(const OwnCluster& own, const InviteArguments& arguments) {
+  const std::string doubt = claim_name(own, arguments.name);
   if (doubt.empty() || arguments.yes) return true;
   std::cerr << doubt << ". The link opens all boards of that name, so another person needs another name.\n";
   require_terminal();
@@ -73,8 +71,9 @@ bool may_invite(const ClusterConfig& cluster, const InviteArguments& arguments) 
 
 int run_invite(const InviteArguments& arguments) {
   require_plain_name(arguments.name);
-  const std::string path = invite_config(arguments.config);
-  const ClusterConfig cluster = config::load_cluster(path);
+  const OwnCluster own = inviting_cluster(arguments.config);
+  const std::string& path = own.source;
+  const ClusterConfig& cluster = own.config;
   if (!cluster.auth) throw UsageError(path + " has no auth, so its nodes let everybody use every board" + kOtherFile);
   if (!cluster.auth->sign_in) {
     throw UsageError(path + " has no auth.sign_in. Add 'sign_in: {key: ID}' under auth, with the id of an HS256 key, " +
@@ -86,7 +85,7 @@ int run_invite(const InviteArguments& arguments) {
   const auto checked = tokens.check(token, now_s);
   if (const auto* reason = std::get_if<std::string>(&checked))
     throw std::runtime_error("nodes would refuse this invitation: " + *reason + ". See auth.revoked in " + path);
-  if (!may_invite(cluster, arguments)) return kFailed;
+  if (!may_invite(own, arguments)) return kFailed;
   std::cerr << "This link signs in as " << printable(arguments.name) << ", on any number of devices, for "
             << counted(cluster.auth->sign_in->days, "day") << ". Send it to that person only:\n";
   std::cout << urls_of(cluster).front() << "/boards#sign-in=" << token << '\n';

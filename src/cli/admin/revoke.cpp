@@ -5,7 +5,6 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "base/clock.h"
 #include "base/json_writer.h"
@@ -14,11 +13,8 @@
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/node_http.h"
-#include "cli/common/own_cluster.h"
-#include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
-#include "config/config_yaml.h"
 #include "inkmesh/revocation.h"
 
 namespace inkmesh::cli {
@@ -36,13 +32,8 @@ std::int64_t before_of(const RevokeArguments& arguments, std::int64_t now_s) {
                    arguments.before);
 }
 
-std::runtime_error unexpected_answer(const HttpAnswer& answer, const std::string& sender = "the node") {
-  return std::runtime_error(sender + " answers with HTTP " + std::to_string(answer.status));
-}
-
-void require_answer(const std::string& url) {
-  const HttpAnswer answer = http_get(parse_url(url), "/healthz", std::chrono::seconds(3));
-  if (answer.status != 200) throw unexpected_answer(answer, url);
+std::runtime_error unexpected_answer(const HttpAnswer& answer) {
+  return std::runtime_error("the node answers with HTTP " + std::to_string(answer.status));
 }
 
 /// Nodes have no table of users, so an empty list of boards is the only sign of a mistyped name.
@@ -83,13 +74,9 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
 
 }  // namespace
 
-int run_revoke(const RevokeArguments& given) {
-  RevokeArguments arguments = given;
+int run_revoke(const RevokeArguments& arguments) {
   const bool of_user = !arguments.user.empty();
   if (of_user == !arguments.token_id.empty()) throw UsageError("expected either --user ID or --jti ID");
-  if (arguments.url.empty())
-    arguments.url = first_answering(urls_of(config::load_cluster(kServiceConfig)), require_answer);
-  arguments.token = token_for(arguments.url, given.token, {});
   const std::string& name = of_user ? arguments.user : arguments.token_id;
   const std::int64_t now_s = wall_s();
   const std::int64_t before_s = before_of(arguments, now_s);

@@ -1,7 +1,6 @@
 // inkmesh status: says whether a cluster has problems, and waits until it has none.
 #include <chrono>
 #include <iostream>
-#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -18,7 +17,7 @@
 #include "cli/admin/wait_display.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_client.h"
-#include "cli/common/own_cluster.h"
+#include "cli/common/target.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -73,32 +72,14 @@ ClusterReport wait_for_no_problems(const NodeUrl& url, const StatusArguments& ar
   }
 }
 
-/// Sets the token and, if there is none, the URL: the first address of the service's cluster file that answers.
-StatusArguments with_url_and_token(StatusArguments arguments, const std::optional<Installation>& installation) {
-  if (!installation) {
-    arguments.token = token_for(arguments.url, arguments.token, {});
-    return arguments;
-  }
-  const ClusterConfig& cluster = installation->cluster;
-  std::vector<std::string> urls = urls_of(cluster);
-  // These need no token.
-  for (const NodeSettings& node : cluster.nodes) {
-    if (const auto admin = admin_url_of(node); admin && cluster.auth) urls.push_back(*admin);
-  }
-  std::map<std::string, std::string> tokens;  // by URL
-  arguments.url = first_answering(urls, [&](const std::string& url) {
-    tokens[url] = token_for(url, arguments.token, {});
-    ask_one_node(parse_url(url), tokens[url]);
-  });
-  arguments.token = tokens[arguments.url];
-  return arguments;
-}
-
 }  // namespace
 
 int run_status(const StatusArguments& given) {
-  const auto installation = given.url.empty() ? std::optional(own_installation()) : std::nullopt;
-  const StatusArguments arguments = with_url_and_token(given, installation);
+  const Target target = find_target(given.url, given.token, kNeedsStatus);
+  const auto installation = target.own && !target.own->is_folder ? std::optional(own_installation()) : std::nullopt;
+  StatusArguments arguments = given;
+  arguments.url = target.url;
+  arguments.token = target.token;
   const NodeUrl url = parse_url(arguments.url);
   if (!arguments.check && !arguments.wait_s) {
     std::cout << (arguments.json ? ask_one_node(url, arguments.token).json() + "\n"

@@ -14,7 +14,10 @@
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
+#include "cli/common/own_cluster.h"
+#include "cli/common/target.h"
 #include "cli/common/terminal.h"
+#include "config/config_values.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -241,10 +244,41 @@ class VerifyCommand {
   std::optional<Clock::time_point> silent_since_;
 };
 
+/// A load balancer would pass each request to another node, so this needs the node's own address.
+VerifyArguments at_node(VerifyArguments arguments, const OwnCluster& own, const NodeSettings& node) {
+  const std::optional<std::string> admin = admin_url_of(node);
+  arguments.url = admin.value_or(NodeUrl(config::direct_client_address(node), own.config.tls.has_value()).text());
+  const HttpAnswer answer = http_get(parse_url(arguments.url), "/status", kAnswerTimeout);
+  require_node_of(own.config, arguments.url, slice_object(answer.body).value_or(JsonObject({})));
+  if (admin || arguments.token.empty()) arguments.token = admin ? "" : unasked_token(own, arguments.url);
+  return arguments;
+}
+
+int verify_each_node(const VerifyArguments& arguments, const OwnCluster& own) {
+  Console console("verify", arguments.quiet);
+  int code = kOk;
+  for (const NodeSettings& node : own.config.nodes) {
+    console.say("checking " + node.id);
+    try {
+      const VerifyArguments of_node = at_node(arguments, own, node);
+      if (VerifyCommand(of_node).run() == kOk) continue;
+      console.warn("the check of " + node.id + " has not passed");
+    } catch (const std::runtime_error& error) {
+      console.warn(node.id + " was not checked: " + error.what() +
+                   (own.is_folder ? ". If only the load balancer can be reached from here, run this on a server" : ""));
+    }
+    code = kFailed;
+    if (stop_asked()) break;
+  }
+  return code;
+}
+
 }  // namespace
 
 int run_verify(const VerifyArguments& arguments) {
-  return VerifyCommand(arguments).run();
+  if (const auto own = own_cluster_meant(arguments.url)) return verify_each_node(arguments, *own);
+  const VerifyArguments of_node = with_target(arguments, kReads);
+  return VerifyCommand(of_node).run();
 }
 
 }  // namespace inkmesh::cli

@@ -20,7 +20,9 @@
 #include "cli/backup/disk_loss.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
+#include "cli/common/target.h"
 #include "cli/common/usage_error.h"
+#include "config/config_values.h"
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli {
@@ -262,14 +264,21 @@ int run_backup(const BackupArguments& arguments) {
     throw UsageError("--max-age requires --check or --check-generation");
   if (arguments.nightly) return run_nightly_backup();
   if (arguments.check_generation) return run_generation_check(arguments);
-  const bool may_omit_url = !arguments.config.empty() && arguments.url.find("://") == std::string::npos;
-  if (arguments.url.empty() || (arguments.check != arguments.folder.empty() && !may_omit_url)) {
+  const bool has_only_folder = arguments.folder.empty() && arguments.url.find("://") == std::string::npos &&
+                               !config::parse_address(arguments.url);
+  const bool is_usable = arguments.check ? arguments.folder.empty() : has_only_folder || !arguments.folder.empty();
+  if (arguments.url.empty() || !is_usable) {
     throw UsageError(
-        "expected `inkmesh backup URL FOLDER`, `inkmesh backup --config FILE FOLDER` or `inkmesh backup --check "
+        "expected `inkmesh backup [URL] FOLDER`, `inkmesh backup --config FILE FOLDER` or `inkmesh backup --check "
         "FOLDER`");
   }
   if (arguments.check) return run_backup_check(arguments);
-  return BackupCommand(arguments).run();
+  if (is_cluster_folder(has_only_folder ? arguments.url : arguments.folder))
+    throw UsageError("FOLDER: expected the folder for the backup, found the folder of inkmesh init");
+  if (!arguments.config.empty()) return BackupCommand(arguments).run();
+  BackupArguments placed = arguments;
+  if (has_only_folder) std::swap(placed.url, placed.folder);
+  return BackupCommand(with_target(placed, kListsNames)).run();
 }
 
 }  // namespace inkmesh::cli

@@ -10,7 +10,7 @@
 #include "cli/admin/listing.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/common/commands.h"
-#include "cli/common/own_cluster.h"
+#include "cli/common/target.h"
 #include "cli/drawings/document.h"
 #include "cli/formats/drawing.h"
 #include "model/gaps.h"
@@ -144,12 +144,10 @@ int run_export_from_any(const ExportArguments& arguments) {
   // A URL needs no scheme, so `backup` could be a host as well as a folder.
   std::error_code is_no_path;
   const std::string& source = arguments.url;
-  if (!starts_with(source, "/") && !starts_with(source, ".") &&
-      !std::filesystem::exists(source + "/data.mdb", is_no_path)) {
-    ExportArguments from_cluster = arguments;
-    from_cluster.token = token_for(source, arguments.token, {});
-    return run_export(from_cluster);
-  }
+  const bool is_backup = !source.empty() && !is_cluster_folder(source) &&
+                         (starts_with(source, "/") || starts_with(source, ".") ||
+                          std::filesystem::exists(source + "/data.mdb", is_no_path));
+  if (!is_backup) return run_export(with_target(arguments, kReads));
   if (!arguments.room.empty()) require_output_for_document(arguments);
   Console console("export", arguments.quiet);
   BackupFolder folder(source, BackupFolder::Use::read, console);

@@ -12,12 +12,11 @@
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
-#include "cli/admin/status_answers.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
-#include "cli/common/service.h"
+#include "cli/common/target.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
 #include "inkmesh/node_state.h"
@@ -145,15 +144,9 @@ void install(const StagingFolder& staging, const std::string& folder) {
 }  // namespace
 
 int run_restore(const RestoreArguments& arguments) {
-  if (!arguments.url.empty() && arguments.node.empty()) return run_restore_into_cluster(arguments);
-  if (arguments.node.empty() && arguments.config.empty() && config_of_service()) {
-    RestoreArguments on_server = arguments;
-    on_server.config = kServiceConfig;
-    const std::vector<std::string> urls = urls_of(config::load_cluster(on_server.config));
-    const std::string token = token_for({}, arguments.token, on_server.config);
-    on_server.url = first_answering(urls, [&token](const std::string& url) { ask_one_node(parse_url(url), token); });
-    return run_restore_into_cluster(on_server);
-  }
+  if (arguments.node.empty() && arguments.config.empty())
+    return run_restore_into_cluster(with_target(arguments, kChanges | kListsNames));
+  if (arguments.node.empty() && !arguments.url.empty()) return run_restore_into_cluster(arguments);
   if (!arguments.url.empty() || arguments.config.empty() || arguments.node.empty())
     throw UsageError("expected `inkmesh restore FOLDER URL` or `inkmesh restore FOLDER --config FILE --node ID`");
   const ClusterConfig cluster = config::load_cluster(arguments.config);

@@ -13,7 +13,7 @@
 #include "cli/backup/merge_command.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
-#include "cli/common/own_cluster.h"
+#include "cli/common/target.h"
 #include "model/deleted_channels.h"
 #include "model/revocation_stroke.h"
 

@@ -86,12 +86,12 @@ struct TokenArguments {
 
 struct InviteArguments {
   std::string name;
-  std::string config;  ///< empty: the service's, or cluster.yaml
+  std::string config;  ///< empty: that of find_own_cluster(), or cluster.yaml
   bool yes = false;
 };
 
 struct RevokeArguments {
-  std::string url;  ///< empty: that of the service's cluster
+  std::string url;
   std::string token;
   std::string user;            ///< `sub`
   std::string token_id;        ///< `jti`
@@ -238,7 +238,7 @@ int run_apply(const ApplyArguments& arguments);
 int run_keygen(const KeygenArguments& arguments);
 int run_token(const TokenArguments& arguments);
 int run_invite(const InviteArguments& arguments);
-int run_revoke(const RevokeArguments& given);
+int run_revoke(const RevokeArguments& arguments);
 int run_restart(const RestartArguments& arguments);
 int run_status(const StatusArguments& given);
 int run_verify(const VerifyArguments& arguments);

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <iostream>
@@ -21,8 +20,6 @@
 #include "base/cluster_config.h"
 #include "base/ip_network.h"
 #include "base/json_writer.h"
-#include "cli/common/node_http.h"
-#include "cli/common/node_url.h"
 #include "cli/common/service.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
@@ -31,13 +28,12 @@
 namespace inkmesh::cli {
 namespace {
 
-/// The file may have a key that the nodes have not loaded yet. If nobody answers, the command itself reports that.
-bool is_refused(const std::string& url, const std::string& token) {
-  try {
-    return http_get(parse_url(url), "/verify", std::chrono::seconds(2), token).status == 401;
-  } catch (const std::runtime_error&) {
-    return false;
-  }
+std::string scheme_of(const ClusterConfig& cluster) {
+  return cluster.tls ? "https://" : "http://";
+}
+
+void add_url(std::vector<std::string>& urls, std::string url) {
+  if (std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(std::move(url));
 }
 
 }  // namespace
@@ -72,25 +68,26 @@ std::vector<std::string> installed_balancers(const ClusterConfig& cluster, const
   return hosts;
 }
 
-std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except) {
+std::vector<std::string> advertised_urls_of(const ClusterConfig& cluster, const NodeId& except) {
   std::vector<std::string> urls;
-  const auto add = [&urls](std::string url) {
-    if (std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(std::move(url));
-  };
-  const std::string scheme = cluster.tls ? "https://" : "http://";
   for (const NodeSettings& node : cluster.nodes) {
-    if (node.id != except)
-      add(node.client_url.empty() ? scheme + format_address(node.client.advertise) : node.client_url);
+    if (node.id != except) add_url(urls, (node.client_url.empty() ? scheme_of(cluster) : "") + client_address(node));
   }
+  return urls;
+}
+
+std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except) {
+  std::vector<std::string> urls = advertised_urls_of(cluster, except);
+  const std::string scheme = scheme_of(cluster);
   for (const NodeSettings& node : cluster.nodes) {
     if (node.id == except) continue;
     if (!config::is_wildcard(node.client.listen)) {
-      add(scheme + format_address(node.client.listen));
+      add_url(urls, scheme + format_address(node.client.listen));
     } else if (!node.client_url.empty()) {
-      add(scheme + format_address(config::direct_client_address(node)));
+      add_url(urls, scheme + format_address(config::direct_client_address(node)));
     }
     // Without tokens, nodes list their drawings only there.
-    if (const auto admin = admin_url_of(node); admin && !cluster.auth) add(*admin);
+    if (const auto admin = admin_url_of(node); admin && !cluster.auth) add_url(urls, *admin);
   }
   return urls;
 }
@@ -108,7 +105,7 @@ std::string first_answering(const std::vector<std::string>& urls, const std::fun
   return urls.at(0);
 }
 
-std::string own_admin_token(const ClusterConfig& cluster) {
+std::string own_admin_token(const ClusterConfig& cluster, std::int64_t days) {
   if (!cluster.auth) return {};
   const std::vector<TokenKeySettings>& keys = cluster.auth->keys;
   const auto secret = std::find_if(keys.begin(), keys.end(), [](const TokenKeySettings& key) {
@@ -120,33 +117,19 @@ std::string own_admin_token(const ClusterConfig& cluster) {
   claims.begin_object()
       .member("aud", cluster.auth->audience)
       .member("iat", now)
-      .member("exp", now + access::kSecondsOfDay);
+      .member("exp", now + days * access::kSecondsOfDay);
   claims.key("channels").begin_object().member("*", "admin").end_object();
   const auto signing = access::checking_keys(TokenAlgorithm::hs256, access::read_file(secret->file));
   return access::sign_token(claims.end_object().take(), signing.keys.front().signature, secret->id);
 }
 
-std::string token_for(const std::string& url, const std::string& given, const std::string& config_path) {
-  if (!given.empty()) return given;
-  if (!config_path.empty()) return own_admin_token(config::load_cluster(config_path));
-  const std::optional<ClusterConfig> cluster = config_of_service();
-  const std::string token = cluster ? unasked_token(*cluster, url) : std::string();
-  return token.empty() || is_refused(url, token) ? std::string() : token;
-}
-
-std::string unasked_token(const ClusterConfig& cluster, const std::string& url) {
-  const std::vector<std::string> urls = urls_of(cluster);
-  const NodeUrl asked = parse_url(url);
-  const bool is_own = std::any_of(urls.begin(), urls.end(),
-                                  [&asked](const std::string& own) { return parse_url(own).text() == asked.text(); });
-  try {
-    // A token would take the place of the password.
-    return is_own && asked.login.empty() ? own_admin_token(cluster) : std::string();
-  } catch (const std::runtime_error& error) {
-    std::cerr << "inkmesh: continuing without a token, because the secret in the cluster file cannot sign one: "
-              << error.what() << '\n';
-    return {};
+void require_node_of(const ClusterConfig& cluster, const std::string& url, const JsonObject& status) {
+  const NodeSettings* const listed = find_node(cluster.nodes, status.text("node"));
+  for (const std::string_view raw : slice_array(status.raw("nodes")).value_or(std::vector<std::string_view>())) {
+    const auto node = slice_object(raw);
+    if (listed != nullptr && node && node->text("client") == client_address(*listed)) return;
   }
+  throw std::runtime_error(url + " belongs to another cluster in this machine's network");
 }
 
 std::string store_folder(const ClusterConfig& cluster, const std::string& node) {

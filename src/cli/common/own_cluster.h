@@ -1,4 +1,4 @@
-// What a command on a server learns from the cluster file, so that the operator need not type it.
+// What a command learns from the cluster file, so that the operator need not type it.
 #pragma once
 
 #include <functional>
@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/common/json_slice.h"
 #include "inkmesh/config.h"
 
 namespace inkmesh::cli {
@@ -20,22 +21,21 @@ std::vector<std::string> installed_balancers(const ClusterConfig& cluster, const
 /// Nothing if the node has no admin address.
 std::optional<std::string> admin_url_of(const NodeSettings& node);
 
+/// The addresses that the nodes name to their clients, each once. Those that only the node `except` names are left out.
+std::vector<std::string> advertised_urls_of(const ClusterConfig& cluster, const NodeId& except = {});
+
 /// Addresses at which the cluster may answer an operator, each once. Those that only lead to the node `except` are left out.
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except = {});
 
 /// The first of `urls` for which `ask` throws no std::runtime_error, because the balancer may be down. If there is none, the first of all.
 std::string first_answering(const std::vector<std::string>& urls, const std::function<void(const std::string&)>& ask);
 
-/// A token with `admin` on `*` for a day, signed with the first secret of the file that this user can read. Empty if there is none.
-std::string own_admin_token(const ClusterConfig& cluster);
+/// A token with `admin` on `*`, signed with the first secret of the file that this user can read. Empty if there is none.
+std::string own_admin_token(const ClusterConfig& cluster, std::int64_t days = 1);
 
-/// `given` if that is not empty. Otherwise own_admin_token() of the file at `config_path`. Without a path, unasked_token() of the
-/// service's file, unless the node at `url` refuses it: the command may work without one. Throws if a named file has mistakes.
-std::string token_for(const std::string& url, const std::string& given, const std::string& config_path);
-
-/// own_admin_token() of a file that the operator has not named, and only for a `url` whose scheme, host, port and path it has: a mistyped address must
-/// not get a token. If its secret is unusable, it says so and returns none, because the address may need no token.
-std::string unasked_token(const ClusterConfig& cluster, const std::string& url);
+/// Throws std::runtime_error unless `status`, the answer of `url` to /status, is from a node of this cluster. Another cluster may have the
+/// same private addresses, but advertises another URL.
+void require_node_of(const ClusterConfig& cluster, const std::string& url, const JsonObject& status);
 
 /// The absolute path of a node's store. `cluster`: from config::load_cluster().
 std::string store_folder(const ClusterConfig& cluster, const std::string& node);

@@ -64,11 +64,12 @@ it('the commands show a way forward', async () => {
   const unknown = await run(inkmesh, ['help', 'fly']);
   assert.equal(unknown.code, 2);
   assert.match(unknown.stderr, /unknown command fly/);
+  assert.match((await run(inkmesh, ['export'])).stderr, /CHANNEL is required\nExample: inkmesh export http:/);
   const [port] = await freePorts(1);
   for (const [command, ...rest] of [['status'], ['verify'], ['export', 'drawing_a']]) {
-    const bare = await run(inkmesh, [command]);
+    const bare = await run(inkmesh, [command, ...rest]);
     assert.equal(bare.code, 2);
-    assert.match(bare.stderr, new RegExp(`URL is required\nExample: inkmesh ${command} http://`));
+    assert.match(bare.stderr, /URL is required, such as http:/);
     const refused = await run(inkmesh, [command, `http://127.0.0.1:${port}`, ...rest]);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /No node listens there/);

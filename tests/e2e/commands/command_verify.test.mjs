@@ -1,5 +1,7 @@
-// inkmesh verify and its HTTP calls, at nodes that want tokens.
+// inkmesh verify and its HTTP calls, and commands without a URL and a token, at nodes that want tokens.
 import assert from 'node:assert/strict';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, freePorts, run, until } from '../support/process.mjs';
@@ -44,6 +46,45 @@ it('an administrator starts the check of the disk and sees its progress', async 
     return progress.whole >= before && progress;
   });
   assert.deepEqual([ended.damaged, ended.repaired, ended.waiting, ended.lost], [0, 0, 0, 0]);
+});
+
+it('beside the folder of `inkmesh init`, commands need neither a URL nor a token', async () => {
+  const cwd = path.join(cluster.folder, 'laptop');
+  const folder = path.join(cwd, 'renamed');
+  await mkdir(folder, { recursive: true });
+  const file = await readFile(cluster.configFile, 'utf8');
+  const [, secret] = /secret_file: *"?([^\s",}]+)/.exec(file);
+  const ownSecret = path.join(folder, path.basename(secret));
+  await copyFile(secret, ownSecret);
+  await writeFile(path.join(folder, 'cluster.yaml'), file.replace(secret, `/missing/${path.basename(secret)}`));
+  await writeFile(path.join(folder, 'versions'), '');
+  await writeFile(path.join(cwd, 'strokes'), '{"n":1}\n');
+  async function command(words, code = 0) {
+    const answer = await run(inkmesh, words.split(' '), { cwd });
+    assert.equal(answer.code, code, `${words}: ${answer.stderr}`);
+    return answer.stdout + answer.stderr;
+  }
+  assert.match(await command('status'), /2 of 2 nodes answered/);
+  assert.match(await command('draw own:1 strokes'), /^Cluster: http:\/\/127\.0\.0\.1:\d+, from .*renamed$/m);
+  await command('export own:1 --output copy');
+  await command('import own_copy copy');
+  assert.match(await command('tail --once own_copy'), /"n":1/);
+  assert.match(await command('list renamed --prefix own_'), /own_copy/);
+  assert.match(await command(`list ${cluster.nodes[1].http} --prefix own_`), /own_copy/);
+  assert.match(await command('delete own_copy --yes'), /^Cluster: [^]*deleted own_copy/);
+  assert.match(await command('verify --no-wait'), /checking ws1[^]*checking ws2/);
+  assert.match(await command('give-up ws9 --yes', 1), /does not wait for ws9/);
+  await command('backup ../saved');
+
+  assert.match(await command('list --token wrong', 1), /valid token/);
+  assert.match(await command(`list http://localhost:${cluster.nodes[1].port}`, 1), /token/);
+  assert.match(await command('delete  own:1 --yes', 2), /URL: the value is empty/);
+  assert.match(await command('delete https://other.example/?board=own --yes', 2), /CHANNEL is required/);
+  assert.match(await command('backup renamed', 2), /found the folder of inkmesh init/);
+
+  await rm(ownSecret);
+  assert.match(await command('status'), /2 of 2 nodes answered/, 'an admin address needs no token');
+  assert.match(await command('list', 1), /has no secret with which to sign/);
 });
 
 it('the address for operators has the check, too', async () => {
