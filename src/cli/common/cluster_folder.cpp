@@ -59,8 +59,8 @@ bool is_served_here(const ClusterConfig& cluster) {
 
 bool share_a_node(const ClusterConfig& one, const ClusterConfig& other) {
   return std::any_of(one.nodes.begin(), one.nodes.end(), [&other](const NodeSettings& node) {
-    const NodeSettings* const twin = find_node(other.nodes, node.id);
-    return twin != nullptr && client_address(*twin) == client_address(node);
+    const NodeSettings* const same = find_node(other.nodes, node.id);
+    return same != nullptr && client_address(*same) == client_address(node);
   });
 }
 
