@@ -264,7 +264,7 @@ test('what is stored of a step appears if its author has gone, and the rest at o
   assert.deepEqual(screens, ['a1 b0 c0', 'a1 b1']);
 });
 
-test('a step of which its author has taken back a part appears soon, unless she is changing her node', async () => {
+test('a step of which a part is missing appears soon, unless she is changing her node', async () => {
   for (const [client, shown] of [['bob', ['a1 b0']], ['eve', []]]) {
     const { network, clock, take, step, screens } = await reader();
     await take('presence', { id: network.last.of('presence').at(-1).id, clients: [{ client, node: 'ws1' }], total: 1 });
@@ -273,6 +273,24 @@ test('a step of which its author has taken back a part appears soon, unless she 
     assert.deepEqual(screens, shown);
   }
 }); // prettier-ignore
+
+test('nobody waits for the parts of a step that its author has taken back before they were sent', async () => {
+  const ids = Array.from({ length: 200 }, (_, i) => `s${i}`);
+  for (const deleted of [ids.slice(-1), ids.slice(100, 103), ids.slice(1), ids]) {
+    const { room, ann, bob } = await group();
+    const before = room.strokes.length;
+    ann.batch(() => ids.forEach((id) => ann.setShape(id, { x: 0 })));
+    for (const id of deleted) ann.deleteShape(id);
+    for (let i = 0; i < 20; ++i) {
+      await room.clock.advance(50);
+      while (room.spread());
+      await settle();
+    }
+    assert.deepEqual(bob.shapeIds, ['a', ...ids.filter((id) => !deleted.includes(id))]);
+    const withdrawals = room.strokes.slice(before).filter(({ removes }) => /"step-/.test(JSON.stringify(removes)));
+    assert.equal(withdrawals.length, 1);
+  }
+});
 
 test('a newcomer in the middle of a step sees the drawing before it, if the step is recent and nodes still send that', async () => {
   const opened = async (ageMs, isViewer) => {

@@ -482,6 +482,7 @@ export class Editor extends Emitter {
     const step = [outbox.nextOp, contents.length + removals.length];
     if (isStep) for (const content of contents) content.data = { ...content.data, step };
     const added = outbox.add(this.channel, [...contents, ...removals], isStep);
+    outbox.addWithdrawals();
     this.#inAll((editor) => {
       for (const op of old) editor.#endWaiting(op);
       editor.#addToDrawing(removals);

@@ -5,6 +5,7 @@ import { isUnwanted, recordOf, viewOf } from './outbox_entry.js';
 import { OutboxKeeper } from './outbox_keeper.js';
 import { OutboxParking } from './outbox_parking.js';
 import { OutboxVersions, isSpare, joinRemoves, link, numberOf } from './outbox_versions.js';
+import { withdrawal } from './whole_steps.js';
 
 const OUTSTANDING_MAX = 64;
 const TRANSIT_MS_MAX = 16_000; // on the slowest line. More publishes would delay everything else there
@@ -31,6 +32,7 @@ const LEAVE_AFTER_MS_MAX = 60_000;
  *   - Additions are held until the node has stored earlier cancelled ones. An undo would otherwise be painted below what it brings back.
  *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
  *   - The versions of a step are skipped together, and only if none was sent and one later step replaces them all.
+ *   - If some of them are taken back or not stored, a withdrawal tells readers how many, so that they do not wait for those.
  * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
  *
  * @typedef {import('./outbox_entry.js').Entry} Entry
@@ -56,6 +58,8 @@ export class Outbox {
    */
   #full = new Map();
   #leaving;
+  /** The steps that need a new withdrawal. @type {Set<import('./outbox_entry.js').SentStep>} */
+  #shortened = new Set();
   /** The id of the connection's node, once it is known whose connection it is. @type {string | undefined} */
   #node;
   #unauthorized; // the error, while nodes refuse the client's token
@@ -167,7 +171,8 @@ export class Outbox {
       return text;
     });
     const { stamp } = owner;
-    const step = isStep ? { size: contents.length } : undefined;
+    const versions = contents.filter(({ data }) => data !== undefined).length;
+    const step = isStep ? { channel, first: this.nextOp, size: contents.length, versions, withdrawn: 0 } : undefined;
     /** The versions that are replaced, by their steps. @type {Map<object, Waiting[]>} */
     const earlier = new Map();
     const added = contents.map(({ replace, after, replaced, notBefore }, i) => {
@@ -188,7 +193,7 @@ export class Outbox {
       this.#store(entry);
       return entry;
     });
-    for (const versions of earlier.values()) this.#replace(versions);
+    for (const replaced of earlier.values()) this.#replace(replaced);
     this.#inkmesh._changed();
     this.pump();
     return added.map(({ op, acked }) => ({ op, acked }));
@@ -222,13 +227,14 @@ export class Outbox {
     entry.cancelled = true;
     this.#store(entry); // also before it is dropped: a page that ends now may keep it in the storage
     if (entry.sent) this.#versions.removeCopies(entry);
-    else this.#drop(entry);
+    else this.#withdraw(entry);
+    this.addWithdrawals();
     this.pump();
     return true;
   }
 
   /**
-   * Erases a shape whose last version waits.
+   * Erases a shape whose last version waits. The caller adds its own publishes, and then calls addWithdrawals().
    *
    * @param {number} op
    * @returns {import('./number_ranges.js').Removes} What the caller must remove: the known numbers of the waiting versions, and of those
@@ -245,9 +251,21 @@ export class Outbox {
       entry.cancelled = true;
       for (const copy of entry.copies) copy.isRemoved = true;
       this.#store(entry);
-      if (!entry.sent) this.#drop(entry);
+      if (!entry.sent) this.#withdraw(entry);
     }
     return joinRemoves(...removes);
+  }
+
+  /** Readers show a step when its withdrawal arrives, so that follows the changes which have made it necessary. */
+  addWithdrawals() {
+    for (const step of this.#shortened) {
+      this.#shortened.delete(step);
+      const outdated = this.#entries.get(step.withdrawal);
+      if (outdated && !outdated.sent) this.#drop(outdated);
+      if (!step.versions) continue; // no reader learns of the step
+      const removes = withdrawal(step.first, step.withdrawn);
+      step.withdrawal = this.add(step.channel, [{ removes, after: this.nextOp - 1 }])[0].op;
+    }
   }
 
   /** Whether the publish waits, and its stroke is not wanted any more. */
@@ -366,6 +384,7 @@ export class Outbox {
       this.#leaving.clear();
       // Before the entry is removed: if the page ends in between, the entry is sent again.
       if (!removed) this.#versions.numbered(entry, { origin, seq, node: this.#node });
+      else if (!entry.copies.length) this.#shorten(entry); // its shape is removed permanently
       this.#acknowledge(entry, answer);
     } else if (isTemporary(code)) {
       this.#delay(entry, answer);
@@ -378,6 +397,7 @@ export class Outbox {
       if (code === 'deleted') this.channelDeleted(channel, error);
       else this.#refuse(entry, error);
     }
+    this.addWithdrawals();
     this.pump();
   }
 
@@ -386,7 +406,7 @@ export class Outbox {
     const { channel } = entry;
     if (this.#inkmesh._token.widen(channel, this.#callsOf(entry), grant)) {
       entry.dueAt = 0;
-      if (!--entry.sent && entry.cancelled) this.#drop(entry); // this attempt has stored nothing
+      if (!--entry.sent && entry.cancelled) this.#withdraw(entry); // this attempt has stored nothing
     } else if (entry.isLoaded && !this.#inkmesh._channelOf(channel)) {
       // An earlier page has left it for another drawing, which this page's token need not allow.
       for (const other of this.#entries.values()) {
@@ -428,8 +448,22 @@ export class Outbox {
       if (code !== 'rate_limited') this.#leaving.setAtMost(this.#leaveAfterMs);
     }
     // This attempt has stored nothing, so a publish that is taken back needs no room to be removed.
-    if ((limit || code === 'rate_limited') && !--entry.sent && entry.cancelled) this.#drop(entry);
+    if ((limit || code === 'rate_limited') && !--entry.sent && entry.cancelled) this.#withdraw(entry);
     this.#inkmesh._changed();
+  }
+
+  /** Drops a cancelled publish that no node has. @param {Waiting} entry */
+  #withdraw(entry) {
+    this.#drop(entry);
+    this.#shorten(entry);
+  }
+
+  /** No reader will get this publish. @param {Waiting} entry */
+  #shorten({ step, data }) {
+    if (!step) return;
+    ++step.withdrawn;
+    if (data !== undefined) --step.versions;
+    this.#shortened.add(step);
   }
 
   #drop(entry) {

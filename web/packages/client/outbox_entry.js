@@ -15,6 +15,16 @@
  * @property {boolean} [isParked] Its tab does not send it now, so any other tab of its owner may.
  * @property {string} [client] The client's name, as nodes have made it.
  *
+ * @typedef {object} SentStep Publishes that readers show together.
+ * @property {string} channel
+ * @property {number} first Its first op.
+ * @property {number} size
+ * @property {number} withdrawn How many of them no reader will get.
+ * @property {number} versions How many of them have data, and are not withdrawn.
+ * @property {boolean} [isBegun]
+ * @property {boolean} [isReplaced]
+ * @property {number} [withdrawal] The op of its last withdrawal.
+ *
  * @typedef {object} Progress
  * @property {number} bytes
  * @property {number} sent How many attempts may have stored it.
@@ -27,7 +37,7 @@
  * @property {boolean} [isGuess] Its owner is.
  * @property {number} calls The token's `_calls` when it was made. -1 after it was parked because even a new token did not allow it.
  * @property {boolean} [isLoaded] An earlier page has made it.
- * @property {{size: number, isBegun?: boolean, isReplaced?: boolean}} [step] Shared by the publishes that readers show together.
+ * @property {SentStep} [step]
  * @property {Waiting} [previous] The version that it replaces, while that waits.
  * @property {Waiting} [next] The version that replaces it.
  * @property {{origin: string, seq: number, node: string, isRemoved?: boolean}[]} copies Its known numbers, and who has told each.

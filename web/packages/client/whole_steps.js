@@ -1,15 +1,32 @@
 import { Alarm } from './clock.js';
-import { VERSION } from './drawing.js';
+import { VERSION, shapeIn } from './drawing.js';
 import { nameWithId } from './shapes.js';
 
 // After these times without a stroke of a step, its stored part is shown.
 const AWAY_MS = 30_000; // its author has left presence, and may be changing her node
 const SILENT_MS = 15_000; // her line or her page may be slow
-const SKIPPED_MS = 5_000; // she has sent later strokes, so she has probably taken back the missing ones
+const SKIPPED_MS = 5_000; // she has sent later strokes, so a node has probably refused the missing ones
+
+const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
+
+/**
+ * A removal that removes nothing, and says that some strokes of a step will never arrive.
+ *
+ * @param {number} first The step's first op.
+ * @param {number} count Including those of earlier withdrawals.
+ * @returns {import('./number_ranges.js').Removes}
+ */
+export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION}`]: [[1, 1]] });
 
 /**
  * @typedef {import('./drawing.js').Stroke} Stroke
- * @typedef {{first: number, count: number, ops: Set<number>, at: number}} Step `at`: when its last stroke arrived.
+ *
+ * @typedef {object} Step
+ * @property {number} first
+ * @property {number} count
+ * @property {Set<number>} ops Of the strokes that have arrived.
+ * @property {number} withdrawn
+ * @property {number} at When its last stroke arrived.
  *
  * @typedef {object} Author
  * @property {Stroke[]} held What has arrived since one of her steps became incomplete.
@@ -124,9 +141,12 @@ export class WholeSteps {
       (author?.held ?? ready).push(stroke);
       if (author) author.op = Math.max(author.op, op);
       for (const step of author?.steps.values() ?? []) {
-        if (op < step.first || op >= step.first + step.count) continue;
+        const [, first, count] = WITHDRAWAL.exec(shapeIn(stroke.removes)) ?? [];
+        if (Number(first) === step.first) step.withdrawn = Math.max(step.withdrawn, Number(count));
+        else if (op >= step.first && op < step.first + step.count) step.ops.add(op);
+        else continue;
         step.at = now;
-        if (step.ops.add(op).size === step.count) release(client, step);
+        if (step.ops.size + step.withdrawn >= step.count) release(client, step);
       }
     }
     for (const [client, author] of this.#waiting) {
@@ -157,7 +177,8 @@ export class WholeSteps {
     const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
     const { passed, steps } = author;
     if (first < passed?.first || passed?.ops.has(op)) return;
-    if (!steps.has(first)) steps.set(first, first === passed?.first ? passed : { first, count, ops: new Set(), at: 0 });
+    if (!steps.has(first))
+      steps.set(first, first === passed?.first ? passed : { first, count, ops: new Set(), withdrawn: 0, at: 0 });
     this.#authors.set(client, author);
     this.#waiting.set(client, author);
   }
