@@ -173,7 +173,9 @@ void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
   stroke_ms_ = context_.now_ms;
   seen_.raise(stroke->origin, stroke->seq);
   safety_.add(stroke);
+  const std::uint64_t erased = content_.erased();
   std::optional<DocumentContent::Arrived> arrived = content_.take(*stroke, context_.now_ms);
+  if (content_.erased() != erased) wake();
   if (!arrived) return;
   if (was_loaded_ && !content_.summary().has(arrived->outline)) {
     std::vector<const Addressee*> to;

@@ -33,6 +33,16 @@ bool inserts_deleted(const yjs::Outline& update, const yjs::Summary& document) {
   });
 }
 
+std::uint64_t count_expunged(const RangeSet& removed) {
+  std::uint64_t count = 0;
+  for (const auto& [key, ranges] : removed.entries()) {
+    if (key.mark() != core::kExpunged) continue;
+    for (const NumberRange& range : ranges)
+      count += range.last - range.first + 1;
+  }
+  return count;
+}
+
 }  // namespace
 
 // ---- strokes --------------------------------------------------------------------------------------------------------
@@ -109,6 +119,7 @@ void DocumentContent::add(Arrived&& arrived) {
 void DocumentContent::remove(const RangeSet& strokes) {
   removed_.add(strokes);
   removed_bytes_ = removed_.memory_bytes();
+  if (core::removes_for_good(strokes, core::kExpunged)) erased_ = count_expunged(removed_);
   const auto is_gone = [&](const Stored& stored) {
     if (!names(strokes, stored.strokes.back())) return false;
     stored_bytes_ -= stored.bytes->size();

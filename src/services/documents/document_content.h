@@ -112,6 +112,10 @@ class DocumentContent {
   std::uint64_t merges() const {
     return merges_;
   }
+  /// How many strokes people have removed permanently. It rises with each erasure of the history, to the same value at all nodes.
+  std::uint64_t erased() const {
+    return erased_;
+  }
   /// The first strokes of a merge have arrived, and the last one is likely to follow.
   bool awaits_merge(MonotonicMs now_ms) const {
     return now_ms < merge_awaited_ms_;
@@ -191,7 +195,8 @@ class DocumentContent {
   std::uint64_t deletions_ = 0;
   std::deque<yjs::ClockRange> last_deletions_;
   std::uint64_t last_arrived_ = 0;
-  RangeSet removed_;               ///< strokes whose updates were merged into others. Some may come later
+  RangeSet removed_;  ///< strokes whose updates were merged into others. Some may come later
+  std::uint64_t erased_ = 0;
   std::size_t removed_bytes_ = 0;  ///< its memory. Counting it visits every origin
   std::size_t useless_ = 0;
   bool dropped_ = false;

@@ -192,7 +192,7 @@ void Person::take(SyncRequest&& request) {
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
   const bool is_successor = std::exchange(has_closed_, false);
   if (is_repeated || is_successor) seat_.on_restart(is_successor);
-  if (is_successor) knows_frozen_ = knows_incomplete_ = false;
+  if (is_successor) known_state_ = {};
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
     if (may_send_old_) may_mix_providers_ = true;
@@ -473,15 +473,16 @@ void Person::greet() {
   is_listening_ = !is_request();
 }
 
-/// A client assumes that the room is complete and not frozen. Only apps that know `inkmeshUser` hear of an incomplete document.
+/// Only apps that know `inkmeshUser` hear of more than a freeze.
 void Person::tell_room_state() {
-  const bool is_frozen = document_->is_frozen();
-  const bool is_incomplete = !document_->is_complete() && seat_.asks_for_user();
-  if (!is_hocuspocus() || (is_frozen == knows_frozen_ && is_incomplete == knows_incomplete_)) return;
-  knows_frozen_ = is_frozen;
-  knows_incomplete_ = is_incomplete;
+  const bool asks = seat_.asks_for_user();
+  const RoomState state{document_->is_frozen(), asks && !document_->is_complete(),
+                        asks ? document_->content().erased() : 0};
+  if (!is_hocuspocus() || std::exchange(known_state_, state) == state) return;
   JsonWriter json;
-  json.begin_object().member("type", "inkmesh.state").member("frozen", is_frozen).member("complete", !is_incomplete);
+  json.begin_object().member("type", "inkmesh.state").member("frozen", state.is_frozen);
+  json.member("complete", !state.is_incomplete);
+  if (state.erased != 0) json.member("erased", state.erased);
   clients_.send(to_, told::Stateless{json.end_object().take()});
 }
 

@@ -48,6 +48,16 @@ class Person final : public Participant {
     in_step,     ///< each edit is confirmed as soon as it is safe
     closing,  ///< it leaves once it has got the node's step 1. If the close was an old one, the provider answers, and is admitted again
   };
+  /// The message `inkmesh.state`. A client assumes these defaults.
+  struct RoomState {
+    bool operator==(const RoomState& other) const {
+      return is_frozen == other.is_frozen && is_incomplete == other.is_incomplete && erased == other.erased;
+    }
+
+    bool is_frozen = false;
+    bool is_incomplete = false;
+    std::uint64_t erased = 0;
+  };
   /// These must outlive the person.
   struct Parts {
     DocumentContext& context;
@@ -171,8 +181,7 @@ class Person final : public Participant {
   bool is_present_ = false;    ///< others may see it
   bool has_met_ = false;       ///< see meet_others()
   bool is_warned_ = false;     ///< it knows about `unstored_`
-  bool knows_frozen_ = false;  ///< see tell_room_state()
-  bool knows_incomplete_ = false;
+  RoomState known_state_;
   std::size_t memory_bytes_ = 0;
 };
 

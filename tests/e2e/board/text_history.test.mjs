@@ -193,6 +193,19 @@ it('nobody’s undo brings back what was erased with the history, and open histo
   await hers.getByText('Removed for good.').waitFor();
   await hisHistory.waitFor({ state: 'detached' });
   assert.deepEqual([await canUndo(hers), await canUndo(his)], [false, false]);
+
+  // A page that is offline learns of the next erasure when it returns.
+  await write(hers, '<p>My new password is swordfish</p>');
+  await his.getByText('swordfish').waitFor();
+  await replaceAll(his);
+  await shows(hers, '<p>x</p>');
+  await his.evaluate(() => globalThis.inkmesh.provider.disconnect());
+  await press(await goBackTo(hers, 'swordfish'), 'Erase the history');
+  await press(hers.getByRole('dialog', { name: 'Erase the history' }), 'Remove for good');
+  await hers.getByRole('dialog', { name: 'Erase the history' }).waitFor({ state: 'detached' });
+  assert.ok(await canUndo(his));
+  await his.evaluate(() => void globalThis.inkmesh.provider.connect());
+  await his.waitForFunction(() => !globalThis.inkmesh.editor.can().undo());
 });
 
 it('offline writing stays in its paragraph after going back, or becomes one of its own if that was deleted', async () => {

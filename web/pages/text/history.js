@@ -57,23 +57,21 @@ export function offerHistory(texts, { frame, editor, provider, facts, room }) {
     undoManager.once('stack-item-added', hideUndo); // a later edit, or the redo item of an undo
   };
 
-  const erase = async () => {
-    const { eraseHistory } = await import('./versions/erase.js');
-    if (!(await eraseHistory(texts, provider, calls))) return false;
-    provider.setAwarenessField('erasedAt', Date.now());
-    say(texts.removed);
-    return true;
-  };
-  // Undo and an open history have deleted text, too. So the page that erases tells all pages, itself included.
-  const erasures = new Set([undefined]);
-  provider.awareness.on('change', () => {
-    const { size } = erasures;
-    for (const { erasedAt } of provider.awareness.getStates().values()) erasures.add(Number(erasedAt) || undefined);
-    if (erasures.size === size) return;
+  // Undo and an open history have deleted text, too.
+  const forget = () => {
     undoManager.clear();
     hideUndo();
     if (view && !view.isClosed) view.close();
-  });
+  };
+  room.on('erased', forget);
+
+  const erase = async () => {
+    const { eraseHistory } = await import('./versions/erase.js');
+    if (!(await eraseHistory(texts, provider, calls))) return false;
+    forget();
+    say(texts.removed);
+    return true;
+  };
   frame.offerRoom(erase);
 
   /** @type {import('./versions/view.js').TextHistory | undefined} */

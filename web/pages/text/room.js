@@ -2,7 +2,7 @@
 import { digest } from 'lib0/hash/sha256';
 import { Emitter } from '../../packages/client/emitter.js';
 
-const USUAL = { frozen: false, complete: true };
+const USUAL = { frozen: false, complete: true, erased: 0 };
 const CHANNEL_LENGTH_MAX = 128;
 
 /** @param {number} byte */
@@ -19,8 +19,8 @@ export function channelOfRoom(room) {
 /** @param {string} payload @returns {typeof USUAL | undefined} */
 function stateIn(payload) {
   try {
-    const { type, frozen, complete } = JSON.parse(payload);
-    return type === 'inkmesh.state' ? { frozen: frozen === true, complete: complete !== false } : undefined;
+    const { type, frozen, complete, erased = 0 } = JSON.parse(payload);
+    return type === 'inkmesh.state' ? { frozen: frozen === true, complete: complete !== false, erased } : undefined;
   } catch {
     return undefined; // an application's own message
   }
@@ -31,6 +31,7 @@ export class Room {
   complete = USUAL.complete;
   /** showPeople() sets it. @type {import('../frame/people_panel.js').Person[]} */
   present = [];
+  #erased = USUAL.erased;
   #provider;
   #events = new Emitter();
 
@@ -48,7 +49,7 @@ export class Room {
     });
   }
 
-  /** @param {'frozen' | 'state'} event `state` is for `complete`. @param {() => void} listener Is called after each change. */
+  /** @param {'frozen' | 'state' | 'erased'} event `state` is for `complete`. @param {() => void} listener Is called after each change. */
   on(event, listener) {
     return this.#events.on(event, listener);
   }
@@ -58,10 +59,13 @@ export class Room {
   }
 
   /** @param {typeof USUAL} state */
-  #set({ frozen, complete }) {
+  #set({ frozen, complete, erased }) {
     const before = { ...this };
     Object.assign(this, { frozen, complete });
     if (frozen !== before.frozen) this.#events.emit('frozen', frozen);
     if (complete !== before.complete) this.#events.emit('state');
+    if (!(erased > this.#erased)) return;
+    this.#erased = erased;
+    this.#events.emit('erased');
   }
 }
