@@ -210,9 +210,9 @@ test('a batch that fails changes nothing, and wrong arguments throw', async () =
 });
 
 /** A reader, and the three strokes of Bob's step that moves `a` and `b`, and deletes `c`. */
-async function reader(isOpen = true) {
+async function reader(isOpen = true, options = {}) {
   const { client, network, clock } = await createClient();
-  const editor = new Editor(client, CHANNEL);
+  const editor = new Editor(client, CHANNEL, options);
   const take = async (type, fields) => {
     network.last.take({ type, channel: CHANNEL, ...fields });
     await settle();
@@ -290,6 +290,14 @@ test('nobody waits for the parts of a step that its author has taken back before
     const withdrawals = room.strokes.slice(before).filter(({ removes }) => /"step-/.test(JSON.stringify(removes)));
     assert.equal(withdrawals.length, 1);
   }
+});
+
+test('a page whose copy has a part of a step does not wait for that part', async () => {
+  const { stored, step } = await reader(false);
+  const copy = { cursor: { 'ws1~a': 4 }, strokes: [...stored, step[0]] };
+  const { replay, screens } = await reader(false, { copy });
+  await replay('delta', step.slice(1));
+  assert.deepEqual(screens, ['a1 b1']);
 });
 
 test('a newcomer in the middle of a step sees the drawing before it, if the step is recent and nodes still send that', async () => {

@@ -13,6 +13,8 @@ import { ShapePerson } from './shape_person.mjs';
 const LOAD_MS = 2_000;
 /** At the end, the session is over when all pages are idle and nothing has been stored for this long. */
 const QUIET_MS = 1_500;
+/** Readers show the stored part of a step whose rest was lost in a crash within this time. */
+const LOST_STEP_MS = 30_000;
 const REST_MS_MAX = 600_000;
 
 export class Run {
@@ -173,6 +175,7 @@ export class Run {
     for (const browser of browsers.filter(hasWork)) for (const user of [...browser.users]) await this.#load(browser, `${user} returns`, user);
     await this.#take({ do: 'start', app: 'newcomer', ms: 1, seed: this.steps.length });
     await this.#rest();
+    if (this.#Person === ShapePerson && this.counts['losses of writes']) await this.wait(LOST_STEP_MS);
     const stuck = browsers.find(hasWork);
     if (stuck) throw new Broken('stuck', `${stuck.options.app} keeps ${JSON.stringify([...stuck.database.stores.outbox.values()][0])}`);
     const drawing = this.model.checkEnd();

@@ -100,7 +100,10 @@ export class ShapePerson extends EditorPerson {
   }
 
   login(step) {
-    if (step.user !== this.user) this.#field = `page${this.model.nextNumber()}`;
+    if (step.user !== this.user) {
+      this.#field = `page${this.model.nextNumber()}`;
+      this.#loadedAt = Math.max(this.#loadedAt, this.run.clock.now); // the next person must not see the unsent part of a step
+    }
     super.login(step);
   }
 }

@@ -121,7 +121,7 @@ export class Editor extends Emitter {
     _listenFirst?.(this.subscription); // for open()
     this.#drawing._touched = new Set();
     this.#shapes = new Shapes(client._clock, (name) => this._versions(name));
-    this.#incoming = new WholeSteps(client, this.subscription, Boolean(copy), (strokes) => this.#arrived(strokes));
+    this.#incoming = new WholeSteps(client, this.subscription, copy, (strokes) => this.#arrived(strokes));
     this.#readSaving = followSaving(client, this.subscription, (saving) => this.emit('saving', saving));
     this.subscription.on('reset', () => this.#reset());
     this.subscription.on('deleted', () => this.#deleted());

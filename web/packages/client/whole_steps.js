@@ -35,12 +35,21 @@ export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION
  * @property {number} op The highest one that is held.
  */
 
+/** The first op and the size of the step that a stroke is part of, or nothing. @param {Stroke} stroke @returns {number[]} */
+function stepOf(stroke) {
+  const { op, data } = stroke;
+  const [first, count] = nameWithId(stroke) && Array.isArray(data.step) ? data.step : [];
+  return Number.isInteger(first) && Number.isInteger(count) && first <= op && op < first + count ? [first, count] : [];
+}
+
 /** Passes on a subscription's strokes, so that all strokes of a step come in one call. */
 export class WholeSteps {
   /** By client. @type {Map<string, Author>} */
   #authors = new Map();
   /** Those with incomplete steps. @type {Map<string, Author>} */
   #waiting = new Map();
+  /** By client: the first op of her last step in the reader's copy, which may show only a part of it. @type {Map<string, number>} */
+  #copied = new Map();
   /** The strokes of a replay, from its first shape on. @type {Stroke[]} */
   #replay = [];
   #hasDrawing;
@@ -52,13 +61,17 @@ export class WholeSteps {
   /**
    * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
    * @param {import('./subscription.js').Subscription} subscription
-   * @param {boolean} hasDrawing The reader begins with a copy.
+   * @param {import('./editor.js').DrawingCopy | undefined} copy With which the reader begins.
    * @param {(strokes: Stroke[]) => void} pass
    */
-  constructor(inkmesh, subscription, hasDrawing, pass) {
+  constructor(inkmesh, subscription, copy, pass) {
     this.#inkmesh = inkmesh;
     this.#subscription = subscription;
-    this.#hasDrawing = hasDrawing;
+    this.#hasDrawing = Boolean(copy);
+    for (const stroke of copy?.strokes ?? []) {
+      const [first] = stepOf(stroke);
+      if (first > (this.#copied.get(stroke.client) ?? 0)) this.#copied.set(stroke.client, first);
+    }
     this.#pass = pass;
     this.#alarm = new Alarm(inkmesh._clock, () => this.#take([]));
     subscription.on('strokes', (strokes) => this.#arrived(strokes));
@@ -70,6 +83,7 @@ export class WholeSteps {
       subscription.on(name, () => {
         this.#authors.clear();
         this.#waiting.clear();
+        this.#copied.clear();
         this.#replay = [];
         this.#hasDrawing = false;
       });
@@ -169,10 +183,9 @@ export class WholeSteps {
 
   /** Begins to wait for the step of which a stroke is a part. @param {Stroke} stroke */
   #open(stroke) {
-    const { client, op, data } = stroke;
-    const [first, count] = nameWithId(stroke) && Array.isArray(data.step) ? data.step : [];
-    const isPart = Number.isInteger(first) && Number.isInteger(count) && first <= op && op < first + count;
-    if (!isPart || client === this.#inkmesh.client) return;
+    const { client, op } = stroke;
+    const [first, count] = stepOf(stroke);
+    if (!count || client === this.#inkmesh.client || first <= this.#copied.get(client)) return;
     /** @type {Author} */
     const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
     const { passed, steps } = author;
