@@ -50,11 +50,11 @@ struct ChildPipe {
   }
 
   /// Writes what fits, and closes the pipe after the last byte, or when nobody reads it.
-  void write_from(std::string_view& text) {
+  void write_from(Reply& unsent) {
     if (!ours) return;
-    const ssize_t size = ::write(ours.get(), text.data(), text.size());
-    if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
-    if (text.empty() || (size < 0 && errno == EPIPE)) ours = Descriptor();
+    const ssize_t size = ::write(ours.get(), unsent.input.data(), unsent.input.size());
+    if (size > 0) unsent.input.erase(0, static_cast<std::size_t>(size));
+    if ((unsent.input.empty() && unsent.is_last) || (size < 0 && errno == EPIPE)) ours = Descriptor();
   }
 
   Descriptor ours;
@@ -141,15 +141,20 @@ Outcome run_subprocess(const Subprocess& subprocess) {
     pipe->theirs = Descriptor();
 
   Outcome outcome;
-  std::string_view unsent = subprocess.input;
+  Reply unsent{subprocess.input, !subprocess.reply};
   const auto exchange = [&] {
-    input.write_from(unsent);
     output.read_into(outcome.output);
     errors.read_into(outcome.errors);
+    if (subprocess.reply) {
+      const Reply more = subprocess.reply(outcome);
+      if (!unsent.is_last) unsent = {unsent.input + more.input, more.is_last};
+    }
+    input.write_from(unsent);
   };
   await_child(pid, subprocess.time_limit, outcome, [&] {
+    const int writable = unsent.input.empty() && !unsent.is_last ? -1 : input.ours.get();
     std::array<pollfd, 3> pipes{
-        {{input.ours.get(), POLLOUT, 0}, {output.ours.get(), POLLIN, 0}, {errors.ours.get(), POLLIN, 0}}};
+        {{writable, POLLOUT, 0}, {output.ours.get(), POLLIN, 0}, {errors.ours.get(), POLLIN, 0}}};
     ::poll(pipes.data(), pipes.size(), kChildPollMs);
     exchange();
   });

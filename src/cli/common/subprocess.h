@@ -14,13 +14,23 @@ using Environment = std::map<std::string, std::string>;
 /// That of this process.
 Environment own_environment();
 
+struct Outcome;
+
+/// More standard input for a program.
+struct Reply {
+  std::string input = {};
+  bool is_last = false;  ///< the input ends after it
+};
+
 struct Subprocess {
   std::vector<std::string> words;  ///< the program, which is looked up in PATH, and its arguments
-  std::string input = {};          ///< all of its standard input
+  std::string input = {};          ///< its standard input
   Environment environment = own_environment();
   bool shares_output = false;  ///< it writes to the output and errors of this process, and nothing is collected
   /// After this time it gets SIGTERM, and a minute later SIGKILL. 0: no limit.
   std::chrono::milliseconds time_limit{0};
+  /// Continues `input`. It is called whenever the program may have printed something, and may take text out of what was collected.
+  std::function<Reply(Outcome& so_far)> reply = {};
 };
 
 struct Outcome {
