@@ -89,8 +89,10 @@ inline constexpr const char* kApplyHelp = R"(Install the folder of 'inkmesh init
 
 Logs in to each machine with ssh, shows its plan, and installs your edits of FOLDER/cluster.yaml, haproxy.cfg and
 token.secret in the right order. It waits until the nodes use them, restarts those that need it in turn, and retires
-removed servers. It asks before a step that cannot be undone, and can be repeated after any failure.
+removed servers. The plan has every changed setting and every step. The command asks before it loses data, opens access
+or lowers fault tolerance, and refuses a change that would stop people from drawing. It can be repeated after any failure.
 
+  inkmesh apply draw.example.org --dry-run
   inkmesh apply draw.example.org
   inkmesh apply draw.example.org --user debian
 

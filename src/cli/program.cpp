@@ -226,7 +226,9 @@ void describe_apply(CLI::App& command, ApplyArguments& arguments) {
   add(command, "FOLDER", arguments.folder, "The folder that 'inkmesh init' has written", "")->required();
   add(command, "-u,--user", arguments.user, "Log in as this user: root, or one who may use sudo", "USER")
       ->check(not_empty);
-  command.add_flag("-y,--yes", arguments.yes, "Do not ask before steps that cannot be undone");
+  command.add_flag("-y,--yes", arguments.yes,
+                   "Agree to a plan that loses data, opens access or lowers fault tolerance");
+  command.add_flag("-n,--dry-run", arguments.dry_run, "Show the plan, and change nothing");
 }
 
 void describe_keygen(CLI::App& command, KeygenArguments& arguments) {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { until } from '../e2e/support/process.mjs';
 import { Cloud, NAME, USER, publicAddress } from './cloud.mjs';
+import { Drawer } from './drawer.mjs';
 
 const [LAPTOP, BALANCER, A, B, C, D] = [1, 2, 7, 8, 9, 10];
 const LOOK_EVERY_MS = 500;
@@ -29,16 +30,6 @@ function statusIs(server, code, pattern) {
 const copiesOf = (server, secret) => cloud.on(server, `grep -rlF -D skip '${secret}' /home/${USER} /run /var/tmp /var/log /var/lib/inkmesh /etc/inkmesh || true`);
 const secretOfFolder = async () => (await atLaptop(`cat ${NAME}/token.secret`)).trim();
 
-/** Each stroke that was acknowledged so far is there, once, and a later one is acknowledged. */
-async function checkStrokes() {
-  const acknowledged = async () => Number(await cloud.on(LAPTOP, 'wc -l <acknowledged'));
-  const count = await acknowledged();
-  await until('somebody still draws', async () => await acknowledged() > count, undefined, LOOK_EVERY_MS);
-  const lines = await cloud.on(LAPTOP, `inkmesh tail https://${NAME} drawing_a --once --token "${TOKEN}"`);
-  const stored = lines.split('\n').map((line) => JSON.parse(line).data).filter((number) => number <= count);
-  assert.deepEqual(stored.sort((a, b) => a - b), Array.from({ length: count }, (_, i) => i + 1));
-}
-
 before(async () => {
   cloud = await Cloud.boot([LAPTOP, BALANCER, A, B, C, D], BALANCER);
   await cloud.certify(BALANCER);
@@ -53,14 +44,8 @@ it('two commands set up three servers and a balancer, and leave the secret only 
   assert.match(await atLaptop(`inkmesh apply ${NAME}`), /No problems[^]*ws2 +198\.51\.100\.8:8081/);
   assert.equal(await copiesOf(B, await secretOfFolder()), '/etc/inkmesh/token.secret');
 
-  await cloud.on(LAPTOP, `touch acknowledged; cat >draw <<'END'
-    n=1
-    while sleep 0.5; do
-      curl -sf --max-time 5 -o /dev/null -H "Authorization: Bearer ${TOKEN}" https://${NAME}/channels/drawing_a/strokes \\
-        -d "{\\"client\\":\\"pen\\",\\"op\\":$n,\\"data\\":$n}" && echo $n >>acknowledged && n=$((n + 1))
-    done\nEND`);
-  drawer = cloud.machines.get(LAPTOP).start('sh draw');
-  await checkStrokes();
+  drawer = await Drawer.start(cloud, LAPTOP, TOKEN);
+  await drawer.check();
 });
 
 it('HAProxy has its own user and a jail, redirects http://, and is not reloaded without a reason', async () => {
@@ -68,8 +53,51 @@ it('HAProxy has its own user and a jail, redirects http://, and is not reloaded 
   const first = await worker();
   assert.match(first, /^\d+ .*\/var\/lib\/haproxy$/);
   assert.match(await cloud.on(LAPTOP, `curl -si 'http://${NAME}/boards?a=1'`), /308[^]*location: https:\/\/draw\.example\.org\/boards\?a=1/);
-  assert.match(await apply(), /balancer: nothing has changed/);
+  assert.match(await apply(), /Nothing to do/);
   assert.equal(await worker(), first);
+});
+
+it('a plan that is only shown, or not agreed to, changes nothing', async () => {
+  await atLaptop(`cp ${NAME}/cluster.yaml good.yaml; echo 'keep: [{channels: "drawing_*", strokes: 100}]' >>${NAME}/cluster.yaml`);
+  const first = await cloud.fingerprint(LAPTOP);
+  assert.match(await atLaptop(`inkmesh apply ${NAME} --dry-run`),
+    /keep: \(not set\) -> .*strokes: 100[^]*ws3: restart it in its turn, for keep[^]*1 of 3 machines may be down[^]*only their newest 100 strokes/);
+  assert.equal((await cloud.attemptAsUser(LAPTOP, `inkmesh apply ${NAME}`)).code, 2);
+  assert.deepEqual(await cloud.fingerprint(LAPTOP), first);
+  await atLaptop(`cp good.yaml ${NAME}/cluster.yaml`);
+});
+
+it('the command logs in as ssh would, and the password for sudo is never code or output', async () => {
+  const password = 'touch /run/password-was-run';
+  const setSudo = (server, lines) => cloud.on(server, `echo '${lines}' >/etc/sudoers.d/${USER}`);
+  await cloud.on(A, `echo '${USER}:${password}' | chpasswd`);
+  await setSudo(A, `Defaults lecture=always\n${USER} ALL=(ALL) ALL, NOPASSWD: /usr/bin/true`);
+  // As with pam_ssh_agent_auth, sudo then succeeds without reading a password.
+  await cloud.on(B, "sed -i '1a auth sufficient pam_permit.so' /etc/pam.d/sudo");
+  await setSudo(B, `${USER} ALL=(ALL) ALL`);
+  await cloud.on(C, `chsh -s /bin/bash ${USER}; echo 'echo "! Welcome"; echo "No mail" >&2' >~${USER}/.bashrc`);
+  await atLaptop(`printf 'Host second\\n HostName ${publicAddress(B)}\\n ProxyJump ${publicAddress(D)}\\n RemoteCommand tmux\\n' >.ssh/config
+    printf 'Host ${publicAddress(B)}\\n ProxyCommand false\\n' >>.ssh/config; inkmesh init ${NAME} second`);
+  const shown = await atLaptop(`: >typescript; { until grep -q 'Password for sudo' typescript; do sleep 0.1; done; echo '${password}'
+      until grep -q '^Script done' typescript; do sleep 0.1; done; } | script -qfec 'inkmesh apply ${NAME} --dry-run' typescript`);
+  assert.match(shown, /Password for sudo at 198\.51\.100\.7[^]*Nothing to do/);
+  assert.doesNotMatch(shown, /password-was-run|Welcome|No mail|trust you/);
+  for (const server of [A, B, C]) await cloud.on(server, '[ ! -e /run/password-was-run ]');
+
+  await setSudo(A, `Defaults requiretty\n${USER} ALL=(ALL) NOPASSWD: ALL`);
+  assert.match((await cloud.attemptAsUser(LAPTOP, `inkmesh apply ${NAME}`)).stderr, /must have a tty[^]*must not have requiretty/);
+  await setSudo(A, `${USER} ALL=(ALL) NOPASSWD: ALL`);
+  await atLaptop(`rm .ssh/config ${NAME}/logins`);
+});
+
+it('a port changes on one server at a time', async () => {
+  await atLaptop(`sed 's/:10081"/:10581"/g' good.yaml >${NAME}/cluster.yaml`);
+  assert.match((await cloud.attemptAsUser(LAPTOP, `inkmesh apply ${NAME} --yes`)).stderr, /nothing was changed[^]*one server's entries/);
+  await atLaptop(`sed '/id: ws1/,+5s/081"/581"/g' good.yaml >${NAME}/cluster.yaml`);
+  assert.match(await atLaptop(`inkmesh apply ${NAME}`), /Stopping ws1[^]*Installing ws3[^]*Installing ws1[^]*No problems/);
+  await drawer.check();
+  await atLaptop(`cp good.yaml ${NAME}/cluster.yaml`);
+  await apply();
 });
 
 it('the status names each broken part', async () => {
@@ -109,7 +137,7 @@ it('a server is added, also if the command is killed at each of its steps', asyn
     await atLaptop(`rm -f out; mkfifo out; inkmesh apply ${NAME} >out & grep -q '^${step}' <out; kill -KILL $!`);
   }
   assert.match(await apply(), /No problems\. 4 of 4/);
-  await checkStrokes();
+  await drawer.check();
 });
 
 it('a setting that needs a restart, a new key and a new secret take one command each', async () => {
@@ -129,7 +157,7 @@ it('a setting that needs a restart, a new key and a new secret take one command 
   assert.deepEqual([await copiesOf(B, leaked), await copiesOf(B, key)], ['', '']);
   assert.equal(await atLaptop(`curl -s -o /dev/null -w '%{http_code}' https://${NAME}/channels/drawing_a/strokes \\
     -H "Authorization: Bearer $(inkmesh token --key leaked --channel '*=read')"`), '401');
-  await checkStrokes();
+  await drawer.check();
 });
 
 it('a removal is cancelled by undoing the edit, and a path that would leave the stores behind is refused', async () => {
@@ -148,13 +176,13 @@ it('a server is removed by deleting its entry, and keeps neither strokes nor sec
   assert.equal(await copiesOf(B, await secretOfFolder()), '');
   assert.equal(await cloud.on(B, "find /etc/inkmesh /var/lib/inkmesh -name '*.key' -o -name '*.mdb'"), '');
   assert.doesNotMatch(await cloud.on(A, 'nft list table inet inkmesh'), /198\.51\.100\.8\b/);
-  await checkStrokes();
+  await drawer.check();
 });
 
 it('a running server is replaced by changing its address', async () => {
   await atLaptop(`sed -i 's/${publicAddress(C)}:/${publicAddress(B)}:/' ${NAME}/cluster.yaml`);
   assert.match(await apply(), /former store of ws3 is retired[^]*No problems[^]*ws3 +198\.51\.100\.8:8081/);
-  await checkStrokes();
+  await drawer.check();
 });
 
 it('the first server is lost together with the folder', async () => {
@@ -164,7 +192,7 @@ it('the first server is lost together with the folder', async () => {
     sed -i 's/${publicAddress(A)}:/${publicAddress(C)}:/' new/cluster.yaml
     rm -r ${NAME}; mv new ${NAME}`);
   assert.match(await apply(), /No problems[^]*ws1 +198\.51\.100\.9:8081/);
-  await checkStrokes();
+  await drawer.check();
 });
 
 it('all servers are lost, and the backup comes back with only its settings', async () => {

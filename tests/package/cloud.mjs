@@ -93,6 +93,13 @@ export class Cloud {
     return stdout + stderr;
   }
 
+  /** Changes when a file of the folder on the machine `laptop`, an installed file or a node's process does. */
+  fingerprint(laptop) {
+    return Promise.all([...this.machines.keys()].map((number) => this.on(number, number === laptop
+      ? `find ~${USER}/${NAME} -type f -printf '%p %T@\\n' | sort`
+      : "find /etc/inkmesh /etc/haproxy -type f -printf '%p %T@\\n' | sort; pgrep -x inkmesh -u inkmesh || true")));
+  }
+
   /** The machine is gone, and its address answers nothing. */
   async destroy(number) {
     await this.machines.get(number).stop();

@@ -3,6 +3,7 @@
 // It keeps no state of its own. Each run asks the machines what they have and plans from there, so it can be repeated after any failure.
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <iostream>
 #include <map>
 #include <optional>
@@ -11,23 +12,26 @@
 #include <string>
 #include <vector>
 
-#include "access/encoding.h"
 #include "access/openssl.h"
 #include "base/cluster_config.h"
 #include "base/text.h"
 #include "cli/apply/apply_plan.h"
+#include "cli/apply/live_changes.h"
+#include "cli/apply/machine_scripts.h"
 #include "cli/apply/machines.h"
 #include "cli/apply/node_watch.h"
+#include "cli/apply/plan_report.h"
 #include "cli/common/commands.h"
-#include "cli/common/own_cluster.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "cli/init/balancer_text.h"
 #include "cli/init/cluster_text.h"
+#include "cli/init/logins.h"
 #include "cli/init/setup.h"
 #include "cli/init/setup_addresses.h"
 #include "cli/init/shipped_files.h"
 #include "cli/init/text_lines.h"
+#include "model/fault_tolerance.h"
 
 namespace inkmesh::cli::setup {
 namespace {
@@ -46,12 +50,13 @@ std::string name_of_folder(const std::filesystem::path& root) {
   return public_name(name.empty() ? std::filesystem::canonical(root).filename().string() : name);
 }
 
-std::string with_arguments(const std::vector<std::string>& arguments, const char* script) {
-  std::string text = "set --";
-  for (const std::string& argument : arguments)
-    text += " " + shell_quoted(argument);
-  return text + "\n" + script;
-}
+/// One entry of the plan, and the work that it announces.
+struct Step {
+  std::string host;  ///< empty: the plan has no entry, because it changes no machine
+  std::string subject;
+  Lines effects;              ///< see PlanReport::add_step()
+  std::function<void()> run;  ///< empty: another step does it
+};
 
 class ApplyCommand {
  public:
@@ -61,24 +66,34 @@ class ApplyCommand {
         machines_(arguments.user) {}
 
   int run() {
+    folder().hold_changes();
     wanted_ = wanted_state();
     survey_machines();
     plan_ = plan_changes(wanted_, facts_);
-    require_stores();
-    adapt_folder();
-    confirm();
+    const Lines mended = adapt_folder();
+    plan_live_change(plan_, wanted_, facts_, setup_.cluster(), folder().read(kBalancerFile));
 
-    for (const NodeAt& former : plan_.stops)
-      step("Stopping " + former.node, former.host,
-           "systemctl --quiet disable --now " + shell_quoted("inkmesh@" + former.node));
-    for (const NodeAt& place : plan_.installs)
-      step("Installing " + place.node, place.host, installer(place.node, "sh install >/dev/null"));
-    for (const std::string& host : plan_.balancers)
-      step("Installing the balancer", host, installer(kBalancerFolder, kCertbotConsent + std::string("sh install")));
-    if (plan_.awaits_nodes) {
-      std::cout << "Waiting until all nodes use the folder." << std::endl;
-      await_nodes(machines_, setup_.cluster(), wanted_.listed, token_preamble());
-      retire();
+    PlanReport report(facts_, setup_.cluster());
+    if (!mended.empty())
+      report.add_note(folder().path(kBalancerFile) + " gets safer defaults: " + joined(mended) + ".");
+    add_installations();
+    if (plan_.awaits_nodes) add_completion(report);
+    for (const Step& step : steps_) {
+      if (!step.host.empty()) report.add_step(step.host, step.subject, step.effects);
+    }
+    std::cout << report.text() << std::endl;
+    if (arguments_.dry_run) {
+      std::cout << "This was a dry run, so nothing was changed.\n";
+      return kOk;
+    }
+    if (!report.risks().empty() && !arguments_.yes) {
+      require_terminal();
+      if (!agreed("Continue?")) throw std::runtime_error("nothing was changed");
+    }
+
+    folder().save_changes();
+    for (const Step& step : steps_) {
+      if (step.run) step.run();
     }
     if (!plan_.left_out.empty()) {
       throw std::runtime_error("the folder is not installed at " + joined(plan_.left_out) +
@@ -115,25 +130,40 @@ class ApplyCommand {
   }
 
   void survey_machines() {
-    std::set<std::string> hosts(wanted_.balancers.begin(), wanted_.balancers.end());
+    std::map<std::string, std::vector<NodeId>> nodes;  // by host
     for (const std::vector<NodeAt>* const places : {&wanted_.listed, &wanted_.removed, &wanted_.former}) {
       for (const NodeAt& place : *places)
-        hosts.insert(place.host);
+        nodes[place.host].push_back(place.node);
     }
+    std::set<std::string> hosts(wanted_.balancers.begin(), wanted_.balancers.end());
+    for (const auto& [host, its_nodes] : nodes)
+      hosts.insert(host);
     std::cout << "Asking " << counted(hosts.size(), "machine") << "." << std::endl;
     for (const std::string& host : hosts) {
-      if (const auto silence = log_in(host)) {
+      if (const auto silence = log_in(host, ssh_name(host, hosts))) {
         std::cerr << "Warning: " << *silence << '\n';
-      } else {
-        facts_[host] = MachineFacts::parse(ask(host, with_arguments({hosts.begin(), hosts.end()}, kSurveyScript)));
+        continue;
       }
+      std::string found = ask(host, with_arguments({hosts.begin(), hosts.end()}, kSurveyScript));
+      if (!nodes[host].empty())
+        found += ask(host, inspection_script(MachineFacts::parse(found), nodes[host], setup_.cluster()));
+      facts_[host] = MachineFacts::parse(found);
     }
   }
 
+  /// As the operator has named the machine: to `inkmesh init`, or else in the cluster file.
+  std::string ssh_name(const std::string& host, const std::set<std::string>& hosts) const {
+    if (std::string noted = login_name(folder(), host, hosts); !noted.empty()) return noted;
+    for (const NodeAt& place : wanted_.listed) {
+      if (place.host == host) return node_settings(setup_.cluster(), place.node).mesh.advertise.host;
+    }
+    return host;
+  }
+
   /// The address of a lost server may belong to a stranger by now.
-  std::optional<std::string> log_in(const std::string& host) {
+  std::optional<std::string> log_in(const std::string& host, const std::string& name) {
     try {
-      return machines_.log_in(host);
+      return machines_.log_in(host, name);
     } catch (const std::runtime_error& error) {
       std::string text = error.what();
       for (const NodeAt& place : wanted_.removed) {
@@ -157,29 +187,8 @@ class ApplyCommand {
     return std::move(outcome.output);
   }
 
-  /// On the machines, a relative path does not begin in this folder.
-  static const std::string& written_path(const StorageSettings& storage) {
-    return storage.relative_path.empty() ? storage.path : storage.relative_path;
-  }
-
-  /// A node would start empty at a new `storage.path`, and all nodes would do so.
-  void require_stores() const {
-    const std::string& path = written_path(setup_.cluster().storage);
-    for (const auto& [node, host] : plan_.installs) {
-      const std::optional<ClusterConfig>& installed = facts_.at(host).cluster;
-      if (!installed || installed->storage.path == path) continue;
-      const std::string before = path_of(installed->storage.path, node);
-      const std::string after = path_of(path, node);
-      const char* const script = R"(cd /var/lib/inkmesh; [ ! -e "$1/data.mdb" ] || [ -e "$2/data.mdb" ])";
-      if (machines_.run(host, with_arguments({before, after}, script)).code == 0) continue;
-      throw UsageError(std::string("no machine was changed, because storage.path would leave the store ")
-                           .append(before)
-                           .append(" behind. See 'Move a store to another disk' in docs/operating/cluster_changes.md"));
-    }
-  }
-
-  /// What only the machines can tell: NAT, second addresses, and keys that exist nowhere.
-  void adapt_folder() {
+  /// What only the machines can tell: NAT, second addresses, and keys that exist nowhere. Returns what Setup::write() has mended.
+  Lines adapt_folder() {
     std::set<std::string> servers;
     for (const NodeAt& place : wanted_.listed)
       servers.insert(place.host);
@@ -200,71 +209,109 @@ class ApplyCommand {
       for (const std::string& source : facts_.at(host).other_sources(host, servers))
         setup_.trust_source(source);
     }
-    setup_.write();
+    return setup_.write();
   }
 
-  /// A script that runs `command` in a copy of a subfolder. The copy is in memory, and the lock waits for the script of an earlier run.
-  std::string installer(const std::string& subfolder, const std::string& command) const {
-    std::string script = R"sh(set -e
-exec 9>/run/inkmesh-apply.lock
-flock 9
-trap 'rm -rf /run/inkmesh-apply' EXIT
-trap 'exit 1' HUP INT PIPE TERM
-rm -rf /run/inkmesh-apply
-mkdir -m 700 /run/inkmesh-apply
-cd /run/inkmesh-apply
-)sh";
-    const std::set<std::string> secrets = folder().read_list(subfolder + "/" + kSecretsFile);
-    for (const auto& file : std::filesystem::directory_iterator(folder().path(subfolder))) {
-      const std::string name = file.path().filename();
-      const bool is_secret = ends_with(name, ".key") || ends_with(name, ".secret");
-      if (!file.is_regular_file() || (is_secret && secrets.count(name) == 0)) continue;
-      script += "printf %s '";
-      access::append_base64(script, access::read_file(file.path()));
-      script += "' | base64 -d >" + shell_quoted(name) + "\n";
-    }
-    return script + command + " 9>&-";
-  }
-
-  /// Shows the plan. Each installer first says whether it would refuse, so that no change stops halfway for that reason.
-  void confirm() const {
-    Table table({{"MACHINE"}, {"STEP"}});
-    std::set<std::string> warnings;
-    const auto add_install = [&](const std::string& subfolder, const std::string& host) {
-      Lines files;
-      for (const std::string& line : split_lines(ask(host, installer(subfolder, "sh install --check")))) {
-        const std::vector<std::string> words = split_words(line);
-        if (words.size() != 2 || (words[0] != "new" && words[0] != "replace")) continue;
-        files.push_back(words[1]);
-        if (words[0] == "replace" && words[1] == kSecretFile)
-          warnings.insert(
-              "The token secret is replaced. All tokens, invitations and links that it has signed will end.");
-        if (words[1] == "certificate")
-          warnings.insert(
-              "Certbot will get a certificate, for which you accept the terms at https://letsencrypt.org/repository/.");
-      }
-      table.add({host, subfolder + (files.empty() ? ": nothing has changed" : ": install " + joined(files))});
+  /// The script is made when it runs, because earlier steps may change the folder.
+  void add_step(const NodeAt& place, Lines effects, const std::string& title, std::function<std::string()> script) {
+    const auto run = [this, host = place.host, title, script = std::move(script), is_quiet = effects.empty()] {
+      if (!is_quiet) std::cout << title << " at " << host << "." << std::endl;
+      const Outcome outcome = machines_.run(host, script(), !is_quiet);
+      if (outcome.code == 0) return;
+      throw std::runtime_error(
+          (is_quiet ? outcome.errors + "\n" : "") +
+          (outcome.code == kSshFailed ? "the connection was lost to " : "this step has failed at ") + host +
+          ". Correct that, and repeat the command");
     };
-    for (const auto& [node, host] : plan_.stops)
-      table.add({host, node + ": stop it, because it moves to another machine"});
-    for (const auto& [node, host] : plan_.installs)
-      add_install(node, host);
-    for (const std::string& host : plan_.balancers)
-      add_install(kBalancerFolder, host);
-    for (const std::string& host : plan_.left_out)
-      table.add({host, "LEFT OUT, because it does not answer"});
-    if (plan_.awaits_nodes) {
-      for (const auto& [node, host] : plan_.retires) {
-        table.add({host, node + ": retire it"});
-        warnings.insert(retirement_warning(node, host));
-      }
-      for (const auto& [node, host] : plan_.dead)
-        warnings.insert(death_warning(node, host));
+    steps_.push_back({place.host, place.node, std::move(effects), run});
+  }
+
+  /// The installer says beforehand what it will do, and whether it would refuse, so that no change stops halfway for that reason. It also runs
+  /// if it has nothing to say, because an interrupted run may have installed a file that the node has not read yet.
+  void add_installer(const std::string& subfolder, const std::string& host, const std::string& title,
+                     const std::string& command) {
+    Lines effects = split_lines(ask(host, installer_script(folder(), subfolder, "sh install --check")));
+    if (is_paused(subfolder)) {
+      const std::string unit = " inkmesh@" + subfolder;
+      for (const char* const verb : {"reload", "restart"})
+        effects.erase(std::remove(effects.begin(), effects.end(), verb + unit), effects.end());
+      effects.push_back("start" + unit);
     }
-    std::cout << '\n' << table.text() << '\n' << join_lines({warnings.begin(), warnings.end()}) << std::flush;
-    if (warnings.empty() || arguments_.yes) return;
-    require_terminal();
-    if (!agreed("Continue?")) throw std::runtime_error("no machine was changed");
+    add_step({subfolder, host}, effects, title,
+             [this, subfolder, command] { return installer_script(folder(), subfolder, command); });
+  }
+
+  bool is_paused(const NodeId& node) const {
+    return std::any_of(plan_.pauses.begin(), plan_.pauses.end(), [&](const NodeAt& one) { return one.node == node; });
+  }
+
+  void add_installations() {
+    for (const NodeAt& former : plan_.stops) {
+      add_step(former, {"stop it, because it moves to another machine"}, "Stopping " + former.node,
+               [former] { return "systemctl --quiet disable --now " + shell_quoted("inkmesh@" + former.node); });
+    }
+    for (const NodeAt& place : plan_.pauses) {
+      add_step(place, {"stop it until the others know its new ports, addresses or key"}, "Stopping " + place.node,
+               [place] { return "systemctl stop " + shell_quoted("inkmesh@" + place.node); });
+    }
+    for (const NodeAt& place : plan_.installs)
+      add_installer(place.node, place.host, "Installing " + place.node, "sh install >/dev/null");
+    for (const std::string& host : plan_.balancers)
+      add_installer(kBalancerFolder, host, "Installing the balancer", kCertbotConsent + std::string("sh install"));
+    for (const std::string& host : plan_.left_out)
+      steps_.push_back({host, "LEFT OUT", {"it does not answer, so no node is restarted or retired"}, {}});
+  }
+
+  /// The steps that need all members.
+  void add_completion(PlanReport& report) {
+    bool interrupts = !plan_.pauses.empty();
+    for (const NodeAt& place : wanted_.listed) {
+      const MachineFacts& machine = facts_.at(place.host);
+      if (const NodeStatus* const status = machine.status_of(place.node);
+          status != nullptr && status->object("list_change").text("stage") != "none")
+        steps_.push_back({place.host, place.node, {"wait until it has finished its change of the node list"}, {}});
+      const Lines reasons = restart_reasons(machine, place.node, setup_.cluster());
+      if (reasons.empty() || is_paused(place.node)) continue;
+      steps_.push_back({place.host, place.node, {"restart it in its turn, for " + joined(reasons)}, {}});
+      interrupts = true;
+    }
+    if (interrupts) {
+      report.add_note(core::fault_tolerance(node_list(setup_.cluster())).machines.may_stop == 0
+                          ? "No machine may be down, so acknowledgements can pause for seconds while a node restarts."
+                          : "The clients of a node that restarts move to the others, and keep drawing.");
+    }
+    steps_.push_back({{}, {}, {}, [this] {
+                        std::cout << "Waiting until all nodes use the folder." << std::endl;
+                        await_nodes(machines_, setup_.cluster(), wanted_.listed, preamble());
+                      }});
+    for (const NodeAt& place : plan_.retires) {
+      add_step(place, {"retire it"}, "Retiring " + place.node, [this, place] { return retire_script(place); });
+      report.add_risk(retirement_warning(place.node, place.host));
+    }
+    for (const auto& [node, host] : plan_.dead)
+      report.add_risk(death_warning(node, host));
+    add_farewell();
+  }
+
+  /// The folder and the firewalls forget the retired machines.
+  void add_farewell() {
+    Lines gone;
+    for (const std::vector<NodeAt>* const places : {&wanted_.removed, &wanted_.former}) {
+      for (const NodeAt& place : *places)
+        gone.push_back(place.node + " at " + place.host);
+    }
+    if (gone.empty()) return;
+    steps_.push_back({{}, {}, {}, [this] {
+                        for (const NodeAt& place : wanted_.former)
+                          folder().remove(place.node + "/" + kFormerFile);
+                        for (const NodeAt& place : wanted_.removed)
+                          folder().remove(place.node);
+                        setup_.write();
+                      }});
+    for (const NodeAt& place : wanted_.listed) {
+      add_step(place, {"close the firewall to " + joined(gone)}, "Closing the firewall of " + place.node,
+               [this, place] { return installer_script(folder(), place.node, "sh install >/dev/null"); });
+    }
   }
 
   std::string retirement_warning(const NodeId& node, const std::string& host) const {
@@ -280,45 +327,22 @@ cd /run/inkmesh-apply
            "run inkmesh retire there if it turns up, and replace the secret if strangers may get it.";
   }
 
-  void step(const std::string& what, const std::string& host, const std::string& script) const {
-    std::cout << what << " at " << host << "." << std::endl;
-    const int code = machines_.run(host, script, true).code;
-    if (code == 0) return;
-    throw std::runtime_error((code == kSshFailed ? "the connection was lost to " : "this step has failed at ") + host +
-                             ". Correct that, and repeat the command");
+  std::string preamble() const {
+    return token_preamble(folder(), setup_.cluster());
   }
 
-  /// A server that leaves does not get a new secret, so it could sign no valid token itself.
-  std::string token_preamble() const {
-    ClusterConfig cluster = setup_.cluster();
-    if (!cluster.auth) return {};
-    for (TokenKeySettings& key : cluster.auth->keys)
-      key.file = folder().path(std::filesystem::path(key.file).filename());
-    return "export INKMESH_TOKEN=" + shell_quoted(own_admin_token(cluster)) + "\n";
-  }
-
-  void retire() {
-    for (const NodeAt& place : plan_.retires) {
-      const ClusterConfig installed = facts_.at(place.host).cluster.value_or(setup_.cluster());
-      std::vector<std::string> arguments{place.node, path_of(written_path(installed.storage), place.node)};
-      const auto is_there = [&place](const NodeAt& other) { return other.host == place.host; };
-      const bool is_last = std::none_of(wanted_.listed.begin(), wanted_.listed.end(), is_there) &&
-                           std::find_if(plan_.retires.rbegin(), plan_.retires.rend(), is_there)->node == place.node;
-      if (is_last) {
-        const std::vector<std::string> shared = shared_files_of(installed);
-        arguments.insert(arguments.end(), shared.begin(), shared.end());
-        arguments.insert(arguments.end(), {kSecretFile, kClusterFile});
-      }
-      step("Retiring " + place.node, place.host, token_preamble() + with_arguments(arguments, kRetireScript));
+  std::string retire_script(const NodeAt& place) const {
+    const ClusterConfig installed = facts_.at(place.host).cluster.value_or(setup_.cluster());
+    std::vector<std::string> arguments{place.node, store_path(installed, place.node)};
+    const auto is_there = [&place](const NodeAt& other) { return other.host == place.host; };
+    const bool is_last = std::none_of(wanted_.listed.begin(), wanted_.listed.end(), is_there) &&
+                         std::find_if(plan_.retires.rbegin(), plan_.retires.rend(), is_there)->node == place.node;
+    if (is_last) {
+      const std::vector<std::string> shared = shared_files_of(installed);
+      arguments.insert(arguments.end(), shared.begin(), shared.end());
+      arguments.insert(arguments.end(), {kSecretFile, kClusterFile});
     }
-    if (wanted_.removed.empty() && wanted_.former.empty()) return;
-    for (const NodeAt& place : wanted_.former)
-      folder().remove(place.node + "/" + kFormerFile);
-    for (const NodeAt& place : wanted_.removed)
-      folder().remove(place.node);
-    setup_.write();
-    for (const NodeAt& place : wanted_.listed)
-      step("Closing the firewall of " + place.node, place.host, installer(place.node, "sh install >/dev/null"));
+    return preamble() + with_arguments(arguments, kRetireScript);
   }
 
   int show_status() const {
@@ -334,6 +358,7 @@ cd /run/inkmesh-apply
   WantedState wanted_;
   FactsByHost facts_;
   ApplyPlan plan_;
+  std::vector<Step> steps_;  ///< in their order
 };
 
 }  // namespace

@@ -3,26 +3,11 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "access/encoding.h"
 #include "base/cluster_config.h"
-#include "base/ip_network.h"
-#include "base/text.h"
 #include "cli/common/usage_error.h"
-#include "cli/init/text_lines.h"
-#include "config/config_yaml.h"
 
 namespace inkmesh::cli::setup {
 namespace {
-
-std::optional<ClusterConfig> cluster_in(const std::string& base64) {
-  std::string text;
-  try {
-    if (access::append_decoded(text, base64)) return config::parse_cluster(text, "cluster.yaml");
-  } catch (const config::ConfigError&) {
-    return std::nullopt;  // the installer names the mistake
-  }
-  return std::nullopt;
-}
 
 class Planner {
  public:
@@ -116,7 +101,9 @@ class Planner {
       }
       const auto knows_place = [&](const NodeAt& member) {
         const std::optional<ClusterConfig>& cluster = facts_.at(member.host).cluster;
-        return cluster && is_at(*cluster, place);
+        if (is_known_at(member, place.node)) return is_at(*cluster, place);
+        // After a removal that has not finished, only the running nodes still know it.
+        return peers_of(facts_.at(member.host)).count(place.node) != 0;
       };
       if (std::none_of(members.begin(), members.end(), knows_place)) refuse_silent(place.node, place.host);
       plan_.left_out.push_back(place.host);
@@ -130,35 +117,6 @@ class Planner {
 };
 
 }  // namespace
-
-MachineFacts MachineFacts::parse(const std::string& output) {
-  MachineFacts facts;
-  const auto address = [](const std::string& text) {
-    const std::optional<IpNetwork> network = parse_network(text);
-    return network && network->bits == 128 ? format_network(*network) : std::string();
-  };
-  for (const std::string& line : split_lines(output)) {
-    const std::vector<std::string> words = split_words(line);
-    if (words.size() < 2) continue;
-    if (words[0] == "machine") facts.id = words[1];
-    if (words[0] == "address" && !address(words[1]).empty()) facts.addresses.insert(address(words[1]));
-    if (words[0] == "source" && !address(words.back()).empty()) facts.sources[words[1]] = address(words.back());
-    if (words[0] == "key") facts.keys.insert(words[1]);
-    if (words[0] == "backups") facts.runs_backups = words[1] == "enabled";
-    if (words[0] == "cluster") facts.cluster = cluster_in(words[1]);
-  }
-  return facts;
-}
-
-std::set<std::string> MachineFacts::other_sources(const std::string& host, const std::set<std::string>& targets) const {
-  std::set<std::string> found;
-  // Behind NAT, the others never see the machine's own addresses.
-  if (is_behind_nat(host)) return found;
-  for (const auto& [target, source] : sources) {
-    if (source != host && addresses.count(target) == 0 && targets.count(target) != 0) found.insert(source);
-  }
-  return found;
-}
 
 ApplyPlan plan_changes(const WantedState& wanted, const FactsByHost& facts) {
   return Planner(wanted, facts).run();

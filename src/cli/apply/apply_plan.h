@@ -1,44 +1,14 @@
 // The decisions of `inkmesh apply`: what to do on which machine, and when the nodes have taken a change. Nothing here touches a machine.
 #pragma once
 
-#include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "cli/admin/status_answers.h"
-#include "inkmesh/config.h"
+#include "cli/apply/machine_facts.h"
 
 namespace inkmesh::cli::setup {
-
-/// What deploy/init/survey has found on a machine.
-struct MachineFacts {
-  /// Ignores lines that it does not know.
-  static MachineFacts parse(const std::string& output);
-
-  /// The machine lacks the address at which the others reach it.
-  bool is_behind_nat(const std::string& host) const {
-    return !addresses.empty() && addresses.count(host) == 0;
-  }
-  /// Its other addresses from which it connects to those machines.
-  std::set<std::string> other_sources(const std::string& host, const std::set<std::string>& targets) const;
-
-  std::string id = {};                              ///< /etc/machine-id
-  std::set<std::string> addresses = {};             ///< empty: unknown
-  std::map<std::string, std::string> sources = {};  ///< for the address of each other machine
-  std::set<NodeId> keys = {};                       ///< the nodes that are installed there
-  std::optional<ClusterConfig> cluster = {};        ///< nothing: it has no usable cluster file
-  bool runs_backups = false;
-};
-
-/// By address. A machine that does not answer is missing.
-using FactsByHost = std::map<std::string, MachineFacts>;
-
-struct NodeAt {
-  NodeId node;
-  std::string host;
-};
 
 /// What the folder asks for.
 struct WantedState {
@@ -52,6 +22,7 @@ struct WantedState {
 struct ApplyPlan {
   bool is_first_set_up = false;  ///< no machine has any of the nodes
   std::vector<NodeAt> stops;     ///< former machines, first of all
+  std::vector<NodeAt> pauses;    ///< are stopped until their own installer starts them: see live_changes.h
   std::vector<NodeAt> installs;  ///< in their order
   std::vector<std::string> balancers;
   std::vector<NodeAt> retires;        ///< once the change is in force

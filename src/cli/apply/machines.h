@@ -23,28 +23,24 @@ class Machines {
   Machines(const Machines&) = delete;
   Machines& operator=(const Machines&) = delete;
 
-  /// May ask for passwords at the terminal. Returns why the machine does not answer, or nothing if run() can be used. Throws
+  /// `name`: under which ssh knows the machine. Returns why the machine does not answer, or nothing if run() can be used. Throws
   /// std::runtime_error if it answers, but does not let this user become root.
-  std::optional<std::string> log_in(const std::string& host);
+  std::optional<std::string> log_in(const std::string& host, const std::string& name);
 
-  /// `script` is for sh, and nothing of it runs unless all of it arrives. It travels on standard input, so it may contain secrets.
+  /// `script` is for sh, and nothing of it runs unless all of it arrives. It travels on standard input, so it may contain secrets. The outcome
+  /// has only the script's own output. Asks at the terminal if sudo wants a password.
   Outcome run(const std::string& host, const std::string& script, bool shares_output = false) const;
 
  private:
-  enum class Root { by_login, by_sudo, by_password };
-  struct Login {
-    Root root = Root::by_login;
-    std::string password = {};  ///< for sudo
-  };
-
-  /// The words that run a command on that machine, to which its own are appended.
-  std::vector<std::string> words_for(const std::string& host) const;
-  void ask_password(const std::string& host);
+  /// The words that give a command line to the machine's shell.
+  std::vector<std::string> words_for(const std::string& host, const std::string& name) const;
+  std::optional<std::string> password_for(const std::string& host, unsigned refused) const;
 
   const std::string user_;
   const TemporaryFolder sockets_{"/tmp"};
-  std::map<std::string, Login> logins_;  ///< by host
-  std::string last_password_;
+  std::map<std::string, std::vector<std::string>> words_;  ///< by host
+  mutable std::map<std::string, std::string> passwords_;   ///< for sudo, by host
+  mutable std::optional<std::string> last_password_;
 };
 
 }  // namespace inkmesh::cli::setup

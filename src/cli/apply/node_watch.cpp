@@ -13,19 +13,12 @@
 #include "base/timer_scale.h"
 #include "cli/admin/status_verdict.h"
 #include "cli/admin/wait_display.h"
-#include "config/config_values.h"
+#include "cli/apply/machine_scripts.h"
 
 namespace inkmesh::cli::setup {
 namespace {
 
 constexpr std::chrono::minutes kPatience{2};
-
-/// On the node's own server.
-std::string local_url(const NodeSettings& node) {
-  Address address = node.admin.value_or(node.client.listen);
-  if (config::is_wildcard(address)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
-  return "http://" + format_address(address);
-}
 
 class NodeWatch {
  public:

@@ -63,6 +63,7 @@ struct ApplyArguments {
   std::string folder;
   std::string user;  ///< for ssh; empty: its own choice
   bool yes = false;
+  bool dry_run = false;
 };
 
 struct KeygenArguments {

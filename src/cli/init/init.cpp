@@ -15,6 +15,7 @@
 #include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "cli/init/cluster_text.h"
+#include "cli/init/logins.h"
 #include "cli/init/setup.h"
 #include "cli/init/setup_addresses.h"
 
@@ -120,7 +121,13 @@ int run_init(const InitArguments& arguments) {
     folder.add_server(host);
   for (const NodeId& node : arguments.new_keys)
     folder.replace_key(node);
-  folder.write();
+  for (std::size_t i = 0; i < machines.size(); ++i) {
+    setup::note_login(folder.folder(), machines[i],
+                      i < hosts.size() ? arguments.servers[i] : arguments.balancers[i - hosts.size()]);
+  }
+  if (const std::vector<std::string> mended = folder.write(); !mended.empty())
+    std::cout << "Added safer defaults to " << folder.folder().path(setup::kBalancerFile) << ": " << joined(mended)
+              << ".\n";
   setup::report(folder, name, root);
   return kOk;
 }

@@ -1,7 +1,6 @@
 #include "cli/init/setup.h"
 
 #include <algorithm>
-#include <iostream>
 #include <map>
 #include <optional>
 #include <set>
@@ -250,7 +249,7 @@ void Setup::check_secrets() const {
   }
 }
 
-void Setup::write() {
+std::vector<std::string> Setup::write() {
   if (!folder_.has(access::kProxySecretName)) folder_.write(access::kProxySecretName, random_secret());
   check_secrets();
   if (!is_new_) {
@@ -263,10 +262,9 @@ void Setup::write() {
   folder_.note_version(present_balancer_file());
   save(kClusterFile, text_);
   save(kBalancerFile, balancer_text);
-  if (!mended.empty())
-    std::cout << "Added safer defaults to " << folder_.path(kBalancerFile) << ": " << joined(mended) << ".\n";
   write_nodes();
   write_balancer(balancer_text);
+  return mended;
 }
 
 void Setup::write_balancer(const std::string& text) const {

@@ -42,8 +42,8 @@ class Setup {
   void move_behind_nat(const std::string& host);
   /// For a balancer that connects from a second address.
   void trust_source(const std::string& address);
-  /// Saves the edits, and derives all other files.
-  void write();
+  /// Saves the edits, and derives all other files. Returns the safer defaults that it has added to haproxy.cfg.
+  std::vector<std::string> write();
 
   const Folder& folder() const {
     return folder_;

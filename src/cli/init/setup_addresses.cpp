@@ -9,6 +9,7 @@
 #include "base/ip_network.h"
 #include "base/text.h"
 #include "cli/common/usage_error.h"
+#include "cli/init/logins.h"
 #include "config/config_values.h"
 #include "node/process/host_names.h"
 
@@ -24,8 +25,14 @@ std::optional<Address> parse_host(const std::string& text) {
   return config::parse_address((is_ipv6_text(text) && text.front() != '[' ? "[" + text + "]" : text) + ":1");
 }
 
-std::string resolved_address(const Address& name) {
-  const node::HostAddresses known = node::look_up_names({name});
+/// `text`: the name as it was given, which may be an alias in ssh_config.
+std::string resolved_address(Address name, const std::string& text) {
+  node::HostAddresses known = node::look_up_names({name});
+  if (name.host != "localhost" && known[name.host].empty()) {
+    const std::string target = ssh_settings(text)["hostname"];
+    if (parse_network(target)) return target;
+    if (!target.empty() && target != name.host) known = node::look_up_names({name = {target, name.port}});
+  }
   if (name.host == "localhost" || node::means_loopback(name, known)) {
     throw UsageError(name.host + " resolves to a loopback address, which other machines cannot reach. " +
                      "Give the IP address instead");
@@ -65,7 +72,7 @@ std::string public_name(std::string text) {
 std::string machine_address(const std::string& text) {
   const std::optional<Address> given = parse_host(text);
   if (!given) throw UsageError("expected an IP address or a host name, without a port, found \"" + text + "\"");
-  std::string host = parse_network(given->host) ? given->host : resolved_address(*given);
+  std::string host = parse_network(given->host) ? given->host : resolved_address(*given, text);
   if (can_be_of_machine(host)) return host;
   throw UsageError(host + " is a wildcard, multicast or link-local address. Give the address at which the other " +
                    "servers reach the machine");

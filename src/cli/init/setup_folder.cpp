@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <iterator>
@@ -12,6 +13,7 @@
 
 #include "access/encoding.h"
 #include "access/node_key.h"
+#include "base/text.h"
 #include "cli/common/private_file.h"
 #include "cli/init/text_lines.h"
 
@@ -29,20 +31,65 @@ std::string Folder::path(const std::string& name) const {
 }
 
 bool Folder::has(const std::string& name) const {
+  if (const Change* const change = held(name)) return change->text.has_value();
   return std::filesystem::exists(std::filesystem::symlink_status(root_ / name));
 }
 
 std::string Folder::read(const std::string& name) const {
-  return access::read_file(path(name));
+  const Change* const change = held(name);
+  if (change != nullptr && !change->text) throw std::runtime_error(path(name) + " is missing");
+  return change != nullptr ? *change->text : access::read_file(path(name));
 }
 
 void Folder::write(const std::string& name, const std::string& text) const {
+  if (held_) return held_->push_back({name, text});
   make_private_folder((root_ / name).parent_path());
   write_private_file(path(name), text);
 }
 
 void Folder::remove(const std::string& name) const {
+  if (held_) return held_->push_back({name, std::nullopt});
   std::filesystem::remove_all(root_ / name);
+}
+
+std::set<std::string> Folder::names_in(const std::string& subfolder) const {
+  std::set<std::string> names;
+  if (std::filesystem::is_directory(root_ / subfolder)) {
+    for (const std::filesystem::directory_entry& entry : std::filesystem::directory_iterator(root_ / subfolder))
+      names.insert(entry.path().filename());
+  }
+  if (!held_) return names;
+  const std::string start = subfolder.empty() ? "" : subfolder + "/";
+  for (const auto& [name, text] : *held_) {
+    if (starts_with(name, start)) names.insert(name.substr(start.size(), name.find('/', start.size()) - start.size()));
+  }
+  return names;
+}
+
+std::set<std::string> Folder::files_in(const std::string& subfolder) const {
+  std::set<std::string> files;
+  for (const std::string& name : names_in(subfolder)) {
+    const std::string file = std::filesystem::path(subfolder) / name;
+    if (held(file) != nullptr ? has(file) : std::filesystem::is_regular_file(root_ / file)) files.insert(name);
+  }
+  return files;
+}
+
+void Folder::hold_changes() const {
+  held_.emplace();
+}
+
+void Folder::save_changes() const {
+  for (const auto& [name, text] : std::exchange(held_, std::nullopt).value_or(std::vector<Change>()))
+    text ? write(name, *text) : remove(name);
+}
+
+const Folder::Change* Folder::held(const std::string& name) const {
+  if (!held_) return nullptr;
+  const auto last = std::find_if(held_->rbegin(), held_->rend(), [&name](const Change& change) {
+    return change.name == name || (!change.text && starts_with(name, change.name + "/"));
+  });
+  return last == held_->rend() ? nullptr : &*last;
 }
 
 std::set<std::string> Folder::read_list(const std::string& name) const {
@@ -56,10 +103,8 @@ void Folder::write_list(const std::string& name, const std::set<std::string>& wo
 
 std::map<NodeId, std::string> Folder::servers() const {
   std::map<NodeId, std::string> found;
-  for (const std::filesystem::directory_entry& entry : std::filesystem::directory_iterator(root_)) {
-    const NodeId node = entry.path().filename();
-    if (valid_node_id(node) && entry.is_directory() && has(node + "/address"))
-      std::istringstream(read(node + "/address")) >> found[node];
+  for (const NodeId& node : names_in("")) {
+    if (valid_node_id(node) && has(node + "/address")) std::istringstream(read(node + "/address")) >> found[node];
   }
   return found;
 }
@@ -74,6 +119,7 @@ void Folder::note_server(const NodeId& node, const std::string& host) const {
 }
 
 std::string Folder::key_of(const NodeId& node) const {
+  if (const auto made = new_keys_.find(node); made != new_keys_.end()) return made->second;
   return has_key(node) ? access::NodeKey::load(path(node + "/" + node + ".key")).public_text() : new_key(node);
 }
 
@@ -82,13 +128,11 @@ bool Folder::has_key(const NodeId& node) const {
 }
 
 std::string Folder::new_key(const NodeId& node) const {
-  make_private_folder(path(node));
-  const std::string file = path(node + "/" + node + ".key");
-  std::filesystem::remove(file + ".new");
+  const TemporaryFolder draft(root_);
   const access::NodeKey key = access::NodeKey::generate();
-  key.save(file + ".new");
-  publish_file(file + ".new", file);
-  return key.public_text();
+  key.save(draft.path() + "/key");
+  write(node + "/" + node + ".key", access::read_file(draft.path() + "/key"));
+  return new_keys_[node] = key.public_text();
 }
 
 void Folder::note_version(const std::string& text) const {

@@ -3,8 +3,10 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/descriptor.h"
 #include "inkmesh/types.h"
@@ -27,6 +29,14 @@ class Folder {
   /// Also a folder with its contents. It may be missing.
   void remove(const std::string& name) const;
 
+  /// The names of the files in a subfolder.
+  std::set<std::string> files_in(const std::string& subfolder) const;
+
+  /// From now on, writes and removals stay in memory, where the functions of this class see them.
+  void hold_changes() const;
+  /// Makes the held changes on the disk, in their order, and holds no further ones.
+  void save_changes() const;
+
   /// A file with a word on each line, which is missing while it has none.
   std::set<std::string> read_list(const std::string& name) const;
   void write_list(const std::string& name, const std::set<std::string>& words) const;
@@ -48,10 +58,21 @@ class Folder {
   void note_rebuilt() const;
 
  private:
+  struct Change {
+    std::string name;
+    std::optional<std::string> text;  ///< nothing: a removal
+  };
+
   void add_version(const std::string& line) const;
+  /// The last held change that concerns this file. Null: the disk decides.
+  const Change* held(const std::string& name) const;
+  /// Of the files and folders that are, or have been, directly in a subfolder. Empty: at the top.
+  std::set<std::string> names_in(const std::string& subfolder) const;
 
   std::filesystem::path root_;
   Descriptor lock_;
+  mutable std::optional<std::vector<Change>> held_;
+  mutable std::map<NodeId, std::string> new_keys_;  ///< the public keys of new_key(), whose files may be held
 };
 
 }  // namespace inkmesh::cli::setup

@@ -97,7 +97,7 @@ it('two commands set up three servers and a balancer, and so do the printed line
   await on(WS1, block('scp -r'));
   assert.equal(await on(WS2, 'grep -rlFf /etc/inkmesh/token.secret . || true; ls ws2/*.key 2>/dev/null || true'), '');
   assert.match(await on(WS2, block('--wait 120')), /^No problems/m);
-  assert.match(await on(WS1, apply), /ws2: nothing has changed[^]*No problems/);
+  assert.match(await on(WS1, apply), /Nothing to do[^]*No problems/);
 
   assert.equal(await on(WS1, 'nft list tables | sort'), 'table inet inkmesh\ntable inet mine\n');
   assert.equal(await on(WS2, 'cd /etc/inkmesh; stat -c "%n %a %U:%G" *'),
