@@ -22,6 +22,7 @@ import goals
 import machine
 import manual_pages
 import manual_results
+import nats_server
 import run
 import summary
 from manual_parts import COUNTS, PARTS, Part
@@ -105,7 +106,7 @@ def _describe(program: Path, folder: Path) -> Setup:
         build="the package's program" if packaged else "not the package's program",
         machine=f"{facts['cores']} cores of {processor}, {facts['memory_gib']:.0f} GiB, "
                 f"Linux {'.'.join(facts['kernel'].split('.')[:2])}, {facts['disk'].partition(' ')[0]}",
-        rivals=f"NATS {_version('nats-server', '--version')}, Redis {_version('redis-server', '--version')}, "
+        rivals=f"NATS {_version(str(nats_server.PROGRAM), '--version')}, Redis {_version('redis-server', '--version')}, "
                f"Node.js {_version('node', '--version')}")
 
 

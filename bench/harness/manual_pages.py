@@ -8,7 +8,7 @@ from pathlib import Path
 
 import plots
 import report
-from manual_parts import COUNTS, GOALS
+from manual_parts import COUNTS, FLUSHING, GOALS
 from manual_results import Results, Run
 
 PAGES = (Path("README.md"), Path("docs/reference/performance.md"))
@@ -27,6 +27,8 @@ NAMES = {
     "durable-floor": "durable floor",
     "nats": "core NATS",
     "jetstream": "NATS JetStream",
+    "jetstream-flushed": "NATS JetStream, `sync_interval: always`",
+    "ws-redis-flushed": "ws + Redis stream, `appendfsync always`",
     "ws-redis": "ws + Redis",
     "ws-redis-stream": "ws + Redis stream",
     "bun": "Bun",
@@ -39,6 +41,8 @@ PROMISES = {
     "inkmesh": "flushed to two disks",
     "inkmesh-encrypted": "flushed to two disks",
     "durable-floor": "flushed to two disks",
+    "jetstream-flushed": "flushed to two disks",
+    "ws-redis-flushed": "flushed to one disk",
     "jetstream": "in memory on two machines",
     "ws-redis-stream": "in memory, on disk within 1 s",
     "nats": "not stored",
@@ -127,7 +131,7 @@ def _servers(part: str, *contestants: str) -> list[Row]:
 
 
 def _with_promises(results: Results, *contestants: str) -> str:
-    rows = [Row((NAMES[name], PROMISES[name]), "mesh", name) for name in contestants]
+    rows = [Row((NAMES[name], PROMISES[name]), "mesh", name) for name in contestants if results.of("mesh", name)]
     return _table(results, ("server", "an acknowledged stroke is"), (CPU, MEDIAN, P99), rows)
 
 
@@ -209,7 +213,7 @@ _COUNTS = (Column("instructions, unbatched", "instructions"), Column("allocation
 BLOCKS: dict[str, Callable[[Results], str]] = {
     "setup": _setup,
     "headline": _headline,
-    "summary": lambda results: _with_promises(results, "inkmesh", "jetstream", "ws-redis-stream", "nats"),
+    "summary": lambda results: _with_promises(results, "inkmesh", *FLUSHING, "jetstream", "ws-redis-stream", "nats"),
     "mesh": lambda results: _with_promises(results, *PROMISES),
     "loads": _loads,
     "socketio": lambda results: _table(
@@ -224,7 +228,8 @@ BLOCKS: dict[str, Callable[[Results], str]] = {
          *(Row((NAMES[name], "one"), "idle-open", name) for name in _READERS)]),
     "store": lambda results: _reported(results, "store_size", ("content", "size, relative to the data"), "used pages to data: "),
     "full-speed": lambda results: _table(
-        results, ("server",), (Column("deliveries a second", "deliveries_per_s"), CPU), _servers("mesh-closed", "inkmesh", "nats")),
+        results, ("server",), (Column("deliveries a second", "deliveries_per_s"), CPU),
+        _servers("mesh-closed", "inkmesh", *(name for name in FLUSHING if results.of("mesh-closed", name)), "nats")),
     "ingest": lambda results: _table(
         results, ("server",), (Column("strokes acknowledged a second", "acks_per_s"),), _servers("ingest", "inkmesh")),
     "catch-up": lambda results: _table(

@@ -4,8 +4,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 COUNTS = "counts"
+FLUSHING = ("ws-redis-flushed", "jetstream-flushed")  # the rivals that acknowledge only what is on a disk
 # The compilers of Node.js need a longer warm-up, and its servers take longer to start.
-NODE_SERVERS = ("ws-redis", "ws-redis-stream", "socketio", "socketio-inkmesh", "y-websocket", "hocuspocus")
+NODE_SERVERS = ("ws-redis", "ws-redis-stream", "ws-redis-flushed", "socketio", "socketio-inkmesh", "y-websocket", "hocuspocus")
 NODE_WARM_S = 4
 NODE_START_S = 1.5
 
@@ -46,9 +47,10 @@ def _each(rounds: int, *contestants: str) -> dict[str, int]:
 # The most important parts come first.
 PARTS = (
     Part("mesh-100", _each(10, "inkmesh", "nats")),
-    Part("mesh", {**_each(10, "inkmesh", "durable-floor"), "nats": 4, **_each(2, "jetstream", "ws-redis-stream", "inkmesh-encrypted")}),
+    Part("mesh", {**_each(10, "inkmesh", "durable-floor"), **_each(4, "nats", *FLUSHING),
+                  **_each(2, "jetstream", "ws-redis-stream", "inkmesh-encrypted")}),
     # At full speed, the log fills and causes a checkpoint long before 5 s are over.
-    Part("mesh-closed", _each(10, "inkmesh", "nats"), seconds=5),
+    Part("mesh-closed", _each(10, "inkmesh", "nats", *FLUSHING), seconds=5),
     Part("mesh-50", _each(10, "socketio-inkmesh", "socketio")),
     Part("mesh-600", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),
     Part("mesh-800", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),

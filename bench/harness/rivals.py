@@ -21,6 +21,7 @@ import urllib.request
 from pathlib import Path
 
 import jetstream
+import nats_server
 from processes import die_with_parent
 from servers import Inkmesh
 
@@ -35,7 +36,7 @@ STOP_S = 10
 
 def packages():
     """The Debian packages that these servers need in addition to those of scripts/install."""
-    return ['redis-server', 'nats-server']
+    return ['redis-server']
 
 
 def prepare():
@@ -49,6 +50,7 @@ def prepare():
     native = "require('node-gyp-build')(require('path').dirname(require.resolve('bufferutil')))"
     subprocess.run(['node', '-e', native], cwd=RIVALS, check=True)
     _install_bun()
+    nats_server.prepare()
 
 
 def _bun_program() -> Path:
@@ -175,13 +177,9 @@ class Servers:
         return running
 
 
-def _ws_redis(running, nodes, stream=False):
-    redis = _redis(running, appendonly=stream)
+def _ws_redis(running, nodes, stream=False, flush='everysec'):
+    redis = _redis(running, appendonly=stream, flush=flush)
     _node_servers(running, nodes, 'ws_redis', [*redis, *(['--stream'] if stream else [])], path='/')
-
-
-def _ws_redis_stream(running, nodes):
-    _ws_redis(running, nodes, stream=True)
 
 
 def _socketio(running, nodes):
@@ -208,12 +206,12 @@ def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, servers: int) -> None:
                   own=[['--inkmesh', f'http://{HOST}:{ports[i % nodes]}'] for i in range(servers)])
 
 
-def _redis(running, appendonly=False):
-    """Redis with its default settings. With `appendonly`, it also writes a log and flushes it every second. Returns the
+def _redis(running, appendonly=False, flush='everysec'):
+    """Redis with its default settings. With `appendonly`, it also writes a log and flushes it as `flush` says. Returns the
     option with which nodes find it."""
     port, = _free_ports(1)
     running.spawn('redis', [_program('redis-server'), '--bind', HOST, '--port', port, '--dir', running.folder,
-                            '--appendonly', 'yes' if appendonly else 'no', '--appendfsync', 'everysec'])
+                            '--appendonly', 'yes' if appendonly else 'no', '--appendfsync', flush])
     running.wait('redis', lambda: _talk(port, b'PING\r\n').startswith(b'+PONG'))
     running.link_ports = [port]
     running.copies = 1 if appendonly else 0
@@ -246,27 +244,32 @@ def _hocuspocus(running, nodes):
     _node_servers(running, nodes, 'hocuspocus', _redis(running), path='/')
 
 
-def _nats(running, nodes, stores=False):
-    """A full mesh of NATS servers with WebSockets. `stores`: with JetStream. Returns their ports for plain clients."""
+def _nats(running, nodes, settings=lambda _folder: ''):
+    """A full mesh of NATS servers with WebSockets. `settings` gives more lines for a node's file. Returns their ports for plain clients."""
     own, websocket, route, monitor = (_free_ports(4 * nodes)[kind::4] for kind in range(4))
     routes = [f'nats://{HOST}:{port}' for port in route] if nodes > 1 else []
     for i in range(nodes):
         config = running.folder / f'node{i + 1}.conf'
-        storage = f'jetstream {{ store_dir: "{running.folder}/node{i + 1}" }}\n' if stores else ''
+        storage = settings(running.folder / f'node{i + 1}')
         config.write_text(_nats_config(f'node{i + 1}', own[i], websocket[i], route[i], monitor[i], routes) + storage)
-        running.spawn(f'node{i + 1}', [_program('nats-server'), '--config', config])
+        running.spawn(f'node{i + 1}', [nats_server.PROGRAM, '--config', config])
     for i in range(nodes):
-        running.wait(f'node{i + 1}', lambda i=i: _takes_websockets(websocket[i], '/')
-                     and _get(monitor[i], '/routez')['num_routes'] == nodes - 1)
+        running.wait(f'node{i + 1}', lambda i=i: _takes_websockets(websocket[i], '/') and _has_routes(monitor[i], nodes - 1))
     running.urls = [f'ws://{HOST}:{port}' for port in websocket]
     running.link_ports = route
     return own
 
 
-def _jetstream(running: Running, nodes: int) -> None:
-    port = _nats(running, nodes, stores=True)[0]
+def _has_routes(monitor: int, peers: int) -> bool:
+    """Each peer has a pool of three routes, and one for the system account."""
+    return _get(monitor, '/routez')['num_routes'] >= 4 * peers
+
+
+def _jetstream(running: Running, nodes: int, setup: jetstream.Setup) -> None:
+    port = _nats(running, nodes, setup.settings)[0]
     running.copies = min(jetstream.REPLICAS, nodes)
-    running.wait('node1', lambda: jetstream.create_stream((HOST, port), running.copies))
+    for number in range(setup.streams):
+        running.wait('node1', functools.partial(jetstream.create_stream, (HOST, port), number, running.copies))
 
 
 def _nats_config(name, own, websocket, route, monitor, routes):
@@ -306,11 +309,13 @@ def _get(port, path):
 
 ALL = {servers.name: servers for servers in (
     Servers('ws-redis', 'ws-redis', _ws_redis),
-    Servers('ws-redis-stream', 'ws-redis', _ws_redis_stream),
+    Servers('ws-redis-stream', 'ws-redis', functools.partial(_ws_redis, stream=True)),
+    Servers('ws-redis-flushed', 'ws-redis', functools.partial(_ws_redis, stream=True, flush='always'), acks=True),
     Servers('socketio', 'socketio', _socketio),
     socketio_on_inkmesh(ROOT / 'build/release/inkmesh'),
     Servers('nats', 'nats', _nats),
-    Servers('jetstream', 'jetstream', _jetstream, acks=True),
+    Servers('jetstream', 'jetstream', functools.partial(_jetstream, setup=jetstream.DEFAULT), acks=True),
+    Servers('jetstream-flushed', 'jetstream', functools.partial(_jetstream, setup=jetstream.FLUSHED), acks=True),
     Servers('bun', 'ws-redis', _bun, clusters=False),
     Servers('y-websocket', 'y-websocket', _y_websocket),
     Servers('hocuspocus', 'hocuspocus', _hocuspocus),

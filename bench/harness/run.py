@@ -65,6 +65,8 @@ examples:
   scripts/bench --short                                       a check in two minutes
   scripts/bench --only mesh --against durable-floor           the headline figures, beside a minimal server with the same promise
   scripts/bench --only fanout --only idle-readers --streams   event streams beside WebSockets
+  scripts/bench --only mesh-closed --against ws-redis-flushed,jetstream-flushed
+                                                              full speed, beside the rivals that flush each write
   scripts/bench --only scale                                  larger clusters, and the speed of the simulator
   scripts/bench --against floor,ws-redis,ws-redis-stream,socketio,nats,jetstream,bun
                                                               all comparisons, more than an hour
