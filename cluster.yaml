@@ -92,3 +92,7 @@ log_format: text        # or json
 
 # Load balancers whose X-Forwarded-For header is trusted to give the client's address.
 trusted_proxies: [127.0.0.1, "::1"]
+
+# For `inkmesh apply`: who may reach the admin addresses, and the node whose server makes the nightly backup. By default none.
+# prometheus: [10.0.0.3]
+# backup_node: ws1

@@ -157,6 +157,9 @@ struct ClusterConfig {
   std::vector<std::string> origins;
   /// IP addresses and networks (`172.16.0.0/12`) whose X-Forwarded-For header is believed.
   std::vector<std::string> trusted_proxies;
+  /// IP addresses and networks to which `inkmesh apply` opens the admin ports.
+  std::vector<std::string> prometheus;
+  NodeId backup_node;                ///< `inkmesh apply` installs the nightly backup on its server. Empty: on none
   std::string key_file;              ///< a node's private key; `{node}` stands for its id
   std::optional<TlsSettings> tls;    ///< nothing: clients connect without TLS
   std::optional<AuthSettings> auth;  ///< nothing: everybody may do everything

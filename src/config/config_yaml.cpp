@@ -324,12 +324,18 @@ void read_path(Section& section, ClusterConfig& config, Mistakes& mistakes) {
   }
 }
 
-std::vector<std::string> read_proxies(const Entry& list, Mistakes& mistakes) {
+std::vector<std::string> read_networks(const Entry& list, Mistakes& mistakes) {
   return read_list(list, "addresses and networks", "an IPv4 or IPv6 address, or a network such as 172.16.0.0/12",
                    mistakes, [](const std::string& text) {
                      const auto network = parse_network(text);
                      return network ? std::optional(format_network(*network)) : std::nullopt;
                    });
+}
+
+NodeId read_backup_node(const Entry& entry, const std::vector<NodeSettings>& nodes, Mistakes& mistakes) {
+  if (entry.value.IsScalar() && find_node(nodes, entry.value.Scalar()) != nullptr) return entry.value.Scalar();
+  refuse(entry, "the id of one of the nodes, whose server makes the nightly backup", mistakes);
+  return {};
 }
 
 /// The key `channels` of a rule. Empty after a mistake.
@@ -475,8 +481,10 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   if (const Entry* list = file.find("size_limits")) config.size_limits = read_size_limits(*list, mistakes);
   if (const Entry* list = file.find("documents")) config.documents = read_document_rules(*list, mistakes);
   if (const Entry* list = file.find("origins")) config.origins = read_origins(*list, text, mistakes);
-  if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_proxies(*list, mistakes);
+  if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_networks(*list, mistakes);
   if (const Entry* list = file.find("webhooks")) config.webhooks = read_webhooks(*list, mistakes);
+  if (const Entry* list = file.find("prometheus")) config.prometheus = read_networks(*list, mistakes);
+  if (const Entry* id = file.find("backup_node")) config.backup_node = read_backup_node(*id, config.nodes, mistakes);
   file.finish();
   if (mistakes.empty()) check_sign_in(config, mistakes);
   std::sort(config.nodes.begin(), config.nodes.end(),
@@ -590,6 +598,8 @@ std::string to_yaml(const ClusterConfig& config) {
   out += "limits:\n";
   add_numbers("limits");
   out += access_yaml(config);
+  if (!config.prometheus.empty()) out += list_yaml("prometheus", config.prometheus);
+  if (!config.backup_node.empty()) out += "backup_node: " + json_string(config.backup_node) + "\n";
   return out + keep_yaml(config.keep) + size_limits_yaml(config.size_limits) + documents_yaml(config.documents) +
          list_yaml("origins", config.origins) + list_yaml("trusted_proxies", config.trusted_proxies) +
          webhooks_yaml(config.webhooks);

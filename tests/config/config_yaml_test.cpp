@@ -158,9 +158,17 @@ TEST(ConfigYaml, UnknownKeysAreReportedWithTheMostSimilarOne) {
   EXPECT_EQ(mistakes_in(kOneNode + "colour: red\n"),
             "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, ack_zones, storage, limits, "
             "key_file, tls, auth, insecure, log_level, log_format, keep, size_limits, documents, origins, "
-            "trusted_proxies, webhooks");
+            "trusted_proxies, webhooks, prometheus, backup_node");
   EXPECT_EQ(mistakes_in(kOneNode + "replicas: 2\nack: 1\nreplicas: 3\n"),
             "cluster.yaml:8: replicas: given twice, first in line 6");
+}
+
+TEST(ConfigYaml, TheBackupNeedsAListedNodeAndPrometheusAnAddress) {
+  const ClusterConfig config = parse(to_yaml(parse(kOneNode + "backup_node: ws1\nprometheus: [10.0.0.3]\n")));
+  EXPECT_EQ(config.backup_node, "ws1");
+  EXPECT_THAT(config.prometheus, ElementsAre("10.0.0.3"));
+  EXPECT_THAT(mistakes_in(kOneNode + "backup_node: ws2\n"), HasSubstr("backup_node: expected the id of one of"));
+  EXPECT_THAT(mistakes_in(kOneNode + "prometheus: [a.example.org]\n"), HasSubstr("prometheus[0]: expected an IPv4"));
 }
 
 TEST(ConfigYaml, TrustedProxiesAreAddressesAndNetworks) {
