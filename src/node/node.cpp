@@ -96,7 +96,18 @@ LimitSettings checked_limits(const ClusterConfig& config) {
   return *limits;
 }
 
-std::uint64_t memory_max_bytes(const ClusterConfig& config) {
+/// How many nodes share this node's memory and cores. Containers have addresses of their own, and their cgroups decide.
+/// Nodes on loopback are a trial, in which most are idle.
+unsigned nodes_of_server(const ClusterConfig& config, const NodeId& self) {
+  const NodeSettings* const own = find_node(config.nodes, self);
+  if (own == nullptr || is_loopback(own->mesh.advertise)) return 1;
+  const auto is_beside = [own](const NodeSettings& node) {
+    return node.mesh.advertise.host == own->mesh.advertise.host;
+  };
+  return static_cast<unsigned>(std::count_if(config.nodes.begin(), config.nodes.end(), is_beside));
+}
+
+std::uint64_t memory_max_bytes(const ClusterConfig& config, const NodeId& self) {
   const std::uint64_t machine = memory_of_machine();
   const std::uint64_t given = config.limits.memory_bytes;
   if (given > machine && machine != 0) {
@@ -105,14 +116,14 @@ std::uint64_t memory_max_bytes(const ClusterConfig& config) {
   }
   if (given != 0) return given;
   // Unknown: no limit.
-  return machine == 0 ? UINT64_MAX : machine / 2;
+  return machine == 0 ? UINT64_MAX : memory_of_machine("", nodes_of_server(config, self)) / 2;
 }
 
-unsigned server_threads(unsigned wanted) {
+unsigned server_threads(unsigned wanted, unsigned nodes) {
   if (wanted != 0) return std::min(wanted, 64U);
   // The loop and the store also need a core each. With fewer than four cores, the loop serves the clients itself: that
   // costs less than passing messages between threads.
-  const unsigned suits = std::min(usable_cores() / 2, 64U);
+  const unsigned suits = std::min(usable_cores() / nodes / 2, 64U);
   return suits < 2 ? 0 : suits;
 }
 
@@ -144,14 +155,13 @@ server::ServerPolicy server_policy(const ClusterConfig& config, const RunOptions
   return policy;
 }
 
-server::ServerSettings server_settings(server::ServerPolicy policy, const NodeSettings& self,
-                                       const RunOptions& options) {
+server::ServerSettings server_settings(server::ServerPolicy policy, const NodeSettings& self, unsigned threads) {
   server::ServerSettings settings;
   static_cast<server::ServerPolicy&>(settings) = std::move(policy);
   settings.admin = self.admin;
   settings.node = self.id;
   settings.listen = self.client.listen;
-  settings.shards = server_threads(options.threads);
+  settings.shards = threads;
   settings.compression_wait_ms *= timer_scale();
   return settings;
 }
@@ -275,7 +285,7 @@ void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
   settings.server = server_policy(next, node.options, node.revocations);
   const access::Validity certificate = access::validity_of(settings.server.tls.get());
   require_no_worse(node.certificate, certificate, next);
-  settings.memory_max_bytes = memory_max_bytes(next);
+  settings.memory_max_bytes = memory_max_bytes(next, node.self);
   const NodeSettings* const own = find_node(next.nodes, node.self);
   if (is_encrypted(node.used) && own != nullptr) settings.key = own_key(next, *own);
   node.loop.reload_services(next);
@@ -379,7 +389,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const ClusterConfig& config = start.former ? *start.former : file;
   const NodeSettings own = node_settings(config, self);
   if (listed == nullptr) key = own_key(config, own);
-  server::ServerSettings server_options = server_settings(std::move(policy), own, options);
+  server::ServerSettings server_options =
+      server_settings(std::move(policy), own, server_threads(options.threads, nodes_of_server(config, self)));
   server_options.routes = wiring.routes;
   const LoopbackListening loopback = loopback_listening(own);
   if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
@@ -406,7 +417,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   mesh::Mesh mesh(io, config, core.hello(), key.get());
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no), wiring.pages,
                         io);
-  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
+  Loop loop({config, memory_max_bytes(config, self), inbox, core, io, mesh, *store, store_threads, server, rewriter,
              options.dev_controls, loopback, *revocations},
             wiring);
 

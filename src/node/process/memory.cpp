@@ -38,8 +38,8 @@ std::uint64_t anonymous_bytes() {
   return line_bytes(status, "RssAnon:") + line_bytes(status, "VmSwap:");
 }
 
-std::uint64_t memory_of_machine(const std::string& root) {
-  return std::min(line_bytes(file_text(root + "/proc/meminfo"), "MemTotal:"), cgroup_limits(root).memory_bytes);
+std::uint64_t memory_of_machine(const std::string& root, unsigned nodes) {
+  return std::min(line_bytes(file_text(root + "/proc/meminfo"), "MemTotal:") / nodes, cgroup_limits(root).memory_bytes);
 }
 
 }  // namespace inkmesh::node

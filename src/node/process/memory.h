@@ -14,7 +14,7 @@ std::uint64_t resident_bytes();
 std::uint64_t anonymous_bytes();
 
 /// What the machine has, or less if a cgroup allows less. `root`: the folder in which proc and sys are; other than "" in
-/// tests. 0: unknown.
-std::uint64_t memory_of_machine(const std::string& root = "");
+/// tests. `nodes`: share the machine, but not the cgroup. 0: unknown.
+std::uint64_t memory_of_machine(const std::string& root = "", unsigned nodes = 1);
 
 }  // namespace inkmesh::node

@@ -33,6 +33,7 @@ class MemoryOfMachine : public testing::Test {
 
 TEST_F(MemoryOfMachine, IsAllWithoutACgroup) {
   EXPECT_EQ(memory_of_machine(root_), 1024 * kMiB);
+  EXPECT_EQ(memory_of_machine(root_, 4), 256 * kMiB);
 }
 
 TEST_F(MemoryOfMachine, IsTheLeastLimitOfTheCgroupsAbove) {
