@@ -172,20 +172,28 @@ void Generations::create() const {
   restic(NightlyResult::no_repository, {"init"});
 }
 
+Outcome Generations::read_config() const {
+  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) require_mounted(folder);
+  Environment variables = settings_.restic;
+  // Without any password, restic would not even look for the repository.
+  if (lacks_password()) {
+    variables.erase("RESTIC_PASSWORD_FILE");
+    variables["RESTIC_PASSWORD"] = random_secret();
+  }
+  Outcome config = try_restic({"cat", "config", "--no-lock"}, variables);
+  if (is_wrong_password(config)) refuse_password();
+  return config;
+}
+
+bool Generations::are_inherited() const {
+  const bool is_absent = repository() == settings_.default_repository() && !std::filesystem::exists(repository());
+  if (is_absent || std::filesystem::exists(record_path())) return false;
+  return !is_missing_repository(read_config()) && !list(NightlyResult::no_repository).empty();
+}
+
 void Generations::open() {
   const std::string folder = folder_of_repository(repository());
-  if (!folder.empty()) require_mounted(folder);
-  const auto read_config = [this] {
-    Environment variables = settings_.restic;
-    // Without any password, restic would not even look for the repository.
-    if (lacks_password()) {
-      variables.erase("RESTIC_PASSWORD_FILE");
-      variables["RESTIC_PASSWORD"] = random_secret();
-    }
-    return try_restic({"cat", "config", "--no-lock"}, variables);
-  };
   Outcome config = read_config();
-  if (is_wrong_password(config)) refuse_password();
   // No share can hide the default repository without leaving its mount point.
   const bool is_deleted = folder == settings_.default_repository() && !std::filesystem::exists(folder);
   const std::string known = is_deleted ? "" : recorded_id();

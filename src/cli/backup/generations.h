@@ -35,6 +35,8 @@ class Generations {
   /// What the nodes learn of a run without a failure.
   NightlyResult success() const;
 
+  /// The repository has generations, although this machine has never used one. Changes nothing.
+  bool are_inherited() const;
   /// Unpacks the newest generation below `target`, and returns the folder of its backup. Changes nothing in the repository.
   std::string unpack_newest(const std::string& target) const;
 
@@ -53,6 +55,7 @@ class Generations {
   /// The generations would be lost with this machine's disk.
   bool are_local() const;
   bool lacks_password() const;
+  Outcome read_config() const;
   void create() const;
   [[noreturn]] void refuse_password() const;
   std::string record_path() const;

@@ -44,7 +44,7 @@ class NightlyRun {
  public:
   int run() {
     ::umask(S_IRWXG | S_IRWXO);
-    if (attempt([this] { prepare(); }, kUsage)) {
+    if (attempt([this] { prepare(); }, kUsage) && attempt([this] { inherit(); })) {
       const bool is_updated = attempt([this] { update(); });
       // Generations expire also while backups fail.
       if (attempt([this] { generations_.open(); })) {
@@ -80,6 +80,19 @@ class NightlyRun {
       make_private_folder(settings_.folder);
     } catch (const std::runtime_error& error) {
       throw NightlyFailure(NightlyResult::not_mounted, error.what());
+    }
+  }
+
+  /// A new machine continues from the newest generation. Otherwise it could replace that with the empty cluster that follows a total loss.
+  void inherit() {
+    if (std::filesystem::exists(settings_.latest()) || !generations_.are_inherited()) return;
+    const TemporaryFolder target(settings_.folder);
+    try {
+      std::filesystem::rename(generations_.unpack_newest(target.path()), settings_.latest());
+    } catch (const NightlyFailure& failure) {
+      throw NightlyFailure(failure.result, std::string(failure.what()) +
+                                               "\nTo continue without the newest generation, run: mkdir -m 700 " +
+                                               settings_.latest());
     }
   }
 

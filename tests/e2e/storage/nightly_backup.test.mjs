@@ -215,6 +215,13 @@ describe('the nightly script', () => {
     assert.ok(bytes.equals(await readFile(path.join(latest, 'data.mdb'))));
     await failsWith(/Backups have stopped. No backup of this cluster/);
 
+    // A new machine takes the newest generation, and does not put the empty cluster in its place.
+    const saved = await generations();
+    const FOLDER = path.join(cluster.folder, 'new_machine');
+    assert.match(await nightly(2, { FOLDER }), /inkmesh restore/);
+    assert.deepEqual(await generations(), saved);
+    assert.match((await exits(0, ['export', path.join(FOLDER, 'latest'), 'kept'])).stdout, /text of kept/);
+
     await exits(0, ['restore', latest, cluster.nodes[0].http, '--config', cluster.configFile]);
     await rename(latest, `${latest}.old`);
     await nightly(0);
