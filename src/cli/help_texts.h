@@ -78,9 +78,15 @@ rules and a script that installs them. Another folder is for HAProxy, which term
 machines reach each other. The command changes no server: 'inkmesh apply' does, and so do the lines that it prints.
 
   inkmesh init draw.example.org 10.0.0.7 10.0.0.8 10.0.0.9 --balancer 10.0.0.2
-  inkmesh init draw.example.org 10.0.0.10        add a server
-  inkmesh init draw.example.org --new-key ws2    replace a node's key
-  inkmesh init draw.example.org                  pass on your edits of NAME/cluster.yaml and NAME/haproxy.cfg
+  inkmesh init draw.example.org 10.0.0.10               add a server
+  inkmesh init draw.example.org --nodes-per-server 2    add nodes until each server has two
+  inkmesh init draw.example.org --new-key ws2           replace a node's key
+
+Before 'inkmesh apply', you may add these to the folder:
+
+  backup_node: ws1        in cluster.yaml: that node's server makes the nightly backup, as NAME/backup.env says
+  prometheus: [ADDRESS]   in cluster.yaml: the firewalls open the admin addresses to it
+  NAME/NAME.pem           your own certificate, its chain and its key, in place of one from Let's Encrypt
 
 The command keeps your edits, and can be repeated after any failure.
 )";

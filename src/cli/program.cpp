@@ -217,6 +217,9 @@ void describe_init(CLI::App& command, InitArguments& arguments) {
   command.add_option("--balancer", arguments.balancers, "Address of a load balancer; by default the first server")
       ->type_name("ADDRESS")
       ->allow_extra_args(false);
+  add(command, "--nodes-per-server", arguments.nodes_per_server,
+      "Nodes on each of these servers: one for every 4 cores", "N")
+      ->check(CLI::Range(1, 32));
   command.add_option("--new-key", arguments.new_keys, "Replace the key of this node")
       ->type_name("ID")
       ->allow_extra_args(false);

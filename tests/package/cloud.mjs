@@ -65,8 +65,8 @@ export class Cloud {
       systemctl start ssh`);
   }
 
-  /** Gives a balancer a certificate with so many days left of 90. */
-  async certify(number, days = 90, name = NAME) {
+  /** The text of a certificate with so many days left of 90, and of its key. */
+  async certificate(days = 90, name = NAME) {
     const first = [...this.machines.values()][0];
     const at = (offset) => new Date(Date.now() + offset * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
     await first.sh(`rm -f index*; touch index; echo 01 >serial
@@ -74,7 +74,13 @@ export class Cloud {
       openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name} -addext subjectAltName=DNS:${name} -keyout site.key -out site.csr
       openssl ca -batch -notext -config ca.conf -cert ca.crt -keyfile ca.key -startdate ${at(days - 90)} -enddate ${at(days)} -in site.csr -out site.crt`);
     const pem = await Promise.all(['site.crt', 'site.key'].map((file) => readFile(path.join(this.shared, file), 'utf8')));
-    await this.on(number, `umask 077; echo '${pem.join('')}' >/etc/haproxy/${NAME}.pem; systemctl reset-failed; systemctl try-restart haproxy`);
+    return pem.join('');
+  }
+
+  /** Gives a balancer such a certificate by hand. */
+  async certify(number, days = 90, name = NAME) {
+    const pem = await this.certificate(days, name);
+    await this.on(number, `umask 077; echo '${pem}' >/etc/haproxy/${NAME}.pem; systemctl reset-failed; systemctl try-restart haproxy`);
   }
 
   /** Runs a script as root, and returns its output. */

@@ -15,6 +15,12 @@ const inside = (script) => machine.inside(script);
 const pidOf = (node) => inside(`systemctl show -P MainPID inkmesh@${node}`);
 const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-time 10 ${url}/readyz`), undefined, LOOK_EVERY_MS);
 const strokes = async (url, channel = 'drawing_test') => JSON.parse(await inside(`curl -skf ${url}/channels/${channel}/strokes`)).strokes.length;
+/** What a part of the folder would do, after these edits. */
+const planned = (part, edits = '') => inside(`${edits}\ninkmesh init draw.example.org >/dev/null 2>&1; sh draw.example.org/${part}/install --check`);
+const installPart = async (part) => {
+  await inside(`sh draw.example.org/${part}/install`);
+  assert.equal(await planned(part), '');
+};
 const dpkg = (what) => machine.dpkg(what);
 /** The files and users that belong to inkmesh. The images and volumes of containers are other systems, with users of their own. */
 const traces = () => inside(`find /etc /var /var/tmp /run -xdev -regex "/var/lib/\\(containers\\|containerd\\|docker\\)" -prune \\
@@ -160,14 +166,17 @@ it('after removal and installation the node has its drawings', async () => {
 it('the folder of `inkmesh init` installs a node behind HAProxy, and its firewall survives nftables.service', async () => {
   const tables = () => inside('nft list tables | sort');
   await inside(`systemctl disable --now inkmesh@ws1 inkmesh@ws2; rm -r /etc/inkmesh/* /var/lib/inkmesh/*
-    cp /usr/share/inkmesh/cluster.yaml /etc/inkmesh; nft add table inet mine
+    { echo '# Of another release.'; cat /usr/share/inkmesh/cluster.yaml; } >/etc/inkmesh/cluster.yaml; nft add table inet mine
     ip link add name lan type bridge; ip address add 10.0.0.7/24 dev lan; ip link set lan up
-    inkmesh init draw.example.org 10.0.0.7; sh draw.example.org/ws1/install; echo 10.0.0.7 draw.example.org >>/etc/hosts
+    inkmesh init draw.example.org 10.0.0.7
+    ln -s /usr/bin linked; PATH=/srv/linked:$PATH sh draw.example.org/ws1/install; echo 10.0.0.7 draw.example.org >>/etc/hosts
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=draw.example.org -keyout own.key -out own.pem \
       -addext subjectAltName=DNS:draw.example.org 2>&1
-    cat own.pem own.key >/etc/haproxy/draw.example.org.pem; systemctl start haproxy
-    mv procps-kill /bin/kill; sh draw.example.org/balancer/install; sh draw.example.org/balancer/install; rm /bin/kill
-    SSL_CERT_FILE=own.pem no_proxy='*' inkmesh status https://draw.example.org --wait 55; systemctl stop haproxy`);
+    cat own.pem own.key >/etc/haproxy/draw.example.org.pem; echo '# dpkg does not know this' >>/etc/haproxy/haproxy.cfg; systemctl start haproxy
+    mv procps-kill /bin/kill; sh draw.example.org/balancer/install; sh draw.example.org/balancer/install
+    grep -q 'dpkg does not know' /etc/haproxy/haproxy.cfg.before-inkmesh
+    SSL_CERT_FILE=own.pem no_proxy='*' inkmesh status https://draw.example.org --wait 55`);
+  assert.deepEqual([await planned('ws1'), await planned('balancer')], ['', '']);
   const pid = await pidOf('ws1');
   await inside('sh draw.example.org/ws1/install; systemctl enable --now inkmesh@$(inkmesh check /etc/inkmesh/cluster.yaml --print-id)');
   assert.equal(await pidOf('ws1'), pid);
@@ -177,6 +186,47 @@ it('the folder of `inkmesh init` installs a node behind HAProxy, and its firewal
     await inside(`systemctl ${verb} nftables`);
     assert.match(await tables(), /^(table inet filter\n)?table inet inkmesh$/, verb);
   }
+});
+
+it('the folder adopts a backup that was set up by hand, and its settings leave what they have installed', async () => {
+  const timer = () => inside('systemctl is-enabled inkmesh-backup.timer || true');
+  const cluster = 'draw.example.org/cluster.yaml';
+  assert.equal(await timer(), 'enabled', 'a folder without backup_node leaves it alone');
+  assert.match(await planned('ws1', `printf 'backup_node: ws1\\nprometheus: [10.0.0.3]\\n' >>${cluster}`), /^! open the admin ports.* 10\.0\.0\.3$/m);
+  await installPart('ws1');
+  assert.match(await inside('nft list table inet inkmesh'), /dport 11081 ip saddr 10\.0\.0\.3 accept/);
+  assert.match((await machine.attempt('sh draw.example.org/nightly-backup/install')).stderr, /restic\.password is a file that this folder has never had/);
+  assert.match(await planned('nightly-backup', 'cp /var/backups/inkmesh/restic.password draw.example.org'), /^take over/);
+  await installPart('nightly-backup');
+
+  assert.match(await planned('ws1', `sed -i '/^backup_node/d; /^prometheus/d' ${cluster}; rm -r /var/backups/inkmesh/latest`),
+    /^close the admin ports[^]*^! stop the nightly backup/m);
+  await installPart('ws1');
+  assert.equal(await timer(), 'disabled');
+  assert.doesNotMatch(await inside('nft list table inet inkmesh'), /10\.0\.0\.3/);
+});
+
+it("HAProxy's nodes and certificate change while a client stays connected", async () => {
+  const url = 'https://draw.example.org';
+  const token = await inside("inkmesh token --key /etc/inkmesh/token.secret --channel '*=read'");
+  const client = machine.start(`curl -skN --noproxy '*' -H 'Authorization: Bearer ${token}' ${url}/channels/a/events`);
+  await until('the client is connected', () => client.child.stdout !== '');
+  const workers = () => inside('pgrep -u haproxy -x haproxy');
+  const first = await workers();
+
+  assert.match(await planned('balancer', `cp -a draw.example.org/cluster.yaml one.yaml; inkmesh init draw.example.org --nodes-per-server 2 >/dev/null
+    openssl req -x509 -key own.key -days 2 -subj /CN=renewed -addext subjectAltName=DNS:draw.example.org | cat - own.key >draw.example.org/draw.example.org.pem`),
+  /^replace the certificate$[^]*^add the server ws2 at 10\.0\.0\.7:8082, without a reload$/m);
+  await installPart('balancer');
+  assert.match(await inside('openssl s_client -connect 10.0.0.7:443 </dev/null 2>/dev/null | openssl x509 -noout -subject'), /renewed/);
+  assert.match(await planned('balancer', 'cp one.yaml draw.example.org/cluster.yaml'), /^remove the server ws2/m);
+  await installPart('balancer');
+  assert.equal(await workers(), first);
+  assert.ok(client.child.running);
+  await client.stop();
+
+  assert.match(await planned('balancer', "sed -i 's/retries 3/retries 4/' draw.example.org/haproxy.cfg"), /^reload HAProxy, so all clients reconnect/m);
+  await inside('rm /bin/kill; systemctl stop haproxy');
 });
 
 it('a purge leaves nothing but the backups', async () => {

@@ -25,7 +25,7 @@ void judge_nightly_run(const std::vector<const NodeStatus*>& members, Verdict& v
   if (result == node::meaning_of(NightlyResult::saved_locally).name) {
     verdict.notes.emplace_back(
         "The nightly backup stays on the disk of its own machine. To survive the loss of that machine, set "
-        "RESTIC_REPOSITORY in /etc/inkmesh/backup.env to another site, or to a share that is mounted.");
+        "RESTIC_REPOSITORY in backup.env to another site, or to a share that is mounted.");
   }
   const std::string_view failure = age_s ? node::nightly_failure(result) : "";
   if (failure.empty()) return;

@@ -284,6 +284,9 @@ class ApplyCommand {
                         std::cout << "Waiting until all nodes use the folder." << std::endl;
                         await_nodes(machines_, setup_.cluster(), wanted_.listed, preamble());
                       }});
+    // Its first run starts at once, and needs all nodes.
+    if (!setup_.backup_host().empty())
+      add_installer(kBackupFolder, setup_.backup_host(), "Installing the nightly backup", "sh install");
     for (const NodeAt& place : plan_.retires) {
       add_step(place, {"retire it"}, "Retiring " + place.node, [this, place] { return retire_script(place); });
       report.add_risk(retirement_warning(place.node, place.host));
@@ -317,7 +320,7 @@ class ApplyCommand {
   std::string retirement_warning(const NodeId& node, const std::string& host) const {
     return "Once the cluster has all its strokes, the store and secrets of " + node + " at " + host +
            " will be erased." +
-           (facts_.at(host).runs_backups ? " THE NIGHTLY BACKUP RUNS THERE, so set it up on another server." : "") +
+           (facts_.at(host).runs_backups && setup_.backup_host().empty() ? " THE NIGHTLY BACKUP RUNS THERE, so set backup_node." : "") +
            (is_this_machine(host) ? " That is this machine, so move this folder to another one afterwards." : "");
   }
 

@@ -139,9 +139,10 @@ class RetireCommand {
     console_.say("/etc/inkmesh still has keys and secrets. Delete it before you give this server away");
     std::error_code is_unreadable;
     if (std::filesystem::exists(backups, is_unreadable)) {
-      console_.warn(std::string(backups) +
-                    " has a backup of all drawings. Move it to another server, and enable inkmesh-backup.timer there "
-                    "instead of here");
+      console_.warn(
+          std::string(backups) +
+          " has a backup of all drawings. Delete it once another server makes the backups: see backup_node in "
+          "docs/operating/backups.md");
     }
   }
 

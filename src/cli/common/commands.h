@@ -57,6 +57,7 @@ struct InitArguments {
   std::vector<std::string> servers;
   std::vector<std::string> balancers;  ///< empty: the first server, or those of the cluster file
   std::vector<std::string> new_keys;   ///< the nodes that get one
+  unsigned nodes_per_server = 0;       ///< 0: not given
 };
 
 struct ApplyArguments {

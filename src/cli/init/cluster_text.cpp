@@ -27,6 +27,8 @@ std::string empty_cluster_file(const std::vector<std::string>& balancers) {
          "trusted_proxies: [" +
          joined(proxies) +
          "]    # the load balancers\n"
+         "# backup_node: ws1    # its server makes the nightly backup, with the settings in backup.env\n"
+         "# prometheus: [192.0.2.3]    # may reach the admin addresses\n"
          "auth:\n"
          "  keys:\n"
          "    - {id: k1, algorithm: HS256, secret_file: " +
@@ -40,12 +42,24 @@ std::string empty_cluster_file(const std::vector<std::string>& balancers) {
          "  path: /var/lib/inkmesh/{node}\n";
 }
 
+NodePorts free_ports(const std::set<std::uint16_t>& taken, std::uint16_t admin) {
+  std::set<std::uint16_t> used = taken;
+  NodePorts ports;
+  ports.admin = admin;
+  for (std::uint16_t* const port : {&ports.admin, &ports.client, &ports.gossip, &ports.mesh}) {
+    while (!used.insert(*port).second)
+      ++*port;
+  }
+  return ports;
+}
+
 std::string node_entry(const NodeId& node, const std::string& host, const std::string& url, const std::string& key,
-                       std::uint16_t admin_port) {
+                       const NodePorts& ports) {
   const auto at = [&host](std::uint16_t port) { return '"' + format_address({host, port}) + '"'; };
-  const std::string entry = join_lines(
-      {"- id: " + node, "  client: {listen: " + at(8081) + ", advertise: \"" + url + "\"}", "  gossip: " + at(9081),
-       "  mesh: " + at(10081), "  admin: " + at(admin_port), "  key: \"" + key + "\""});
+  const std::string entry =
+      join_lines({"- id: " + node, "  client: {listen: " + at(ports.client) + ", advertise: \"" + url + "\"}",
+                  "  gossip: " + at(ports.gossip), "  mesh: " + at(ports.mesh), "  admin: " + at(ports.admin),
+                  "  key: \"" + key + "\""});
   return is_public_host(host) && host.find(':') == std::string::npos ? behind_nat(entry, host) : entry;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,9 +18,20 @@ constexpr std::uint16_t kAdminPort = 11081;
 /// A cluster file whose list of nodes is still empty.
 std::string empty_cluster_file(const std::vector<std::string>& balancers);
 
+/// Those of a server's first node. Each further node has the next ones.
+struct NodePorts {
+  std::uint16_t client = 8081;
+  std::uint16_t gossip = 9081;
+  std::uint16_t mesh = 10081;
+  std::uint16_t admin = kAdminPort;
+};
+
+/// The lowest ones that are not `taken`. `admin`: the first port for that role.
+NodePorts free_ports(const std::set<std::uint16_t>& taken, std::uint16_t admin);
+
 /// An item of `nodes`, without indentation. A public IPv4 address is often one of NAT, so such a node listens as behind_nat() says.
 std::string node_entry(const NodeId& node, const std::string& host, const std::string& url, const std::string& key,
-                       std::uint16_t admin_port);
+                       const NodePorts& ports);
 
 /// Appends to the block list `nodes`, and changes no other line. Nothing if the file has no such list.
 std::optional<std::string> with_entry(const std::string& cluster_file, const std::string& entry);

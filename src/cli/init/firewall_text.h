@@ -16,10 +16,12 @@ struct Server {
   std::string host;  ///< an IP address
   Address client;    ///< where the balancer connects
   std::set<std::uint16_t> ports;
+  std::uint16_t admin_port = 0;  ///< 0: none
 };
 
-/// The rules for the server at `host`. `peers` reach all ports of its nodes, and `balancers`, which may be networks, the client ports.
+/// The rules for the server at `host`. `peers` reach all ports of its nodes, the cluster's trusted proxies the client ports, and its
+/// Prometheus the admin ports.
 std::string firewall_rules(const std::string& host, const std::vector<Server>& servers,
-                           const std::vector<std::string>& peers, const std::vector<std::string>& balancers);
+                           const std::vector<std::string>& peers, const ClusterConfig& cluster);
 
 }  // namespace inkmesh::cli::setup

@@ -37,6 +37,15 @@ void refuse_second_cluster(const std::string& name) {
                    name + " && cp " + kServiceConfig + " " + kInstalledSecret + " " + name);
 }
 
+/// Each machine once.
+std::vector<std::string> hosts_of(const Setup& setup) {
+  std::vector<std::string> hosts;
+  for (const Server& server : setup.servers()) {
+    if (std::find(hosts.begin(), hosts.end(), server.host) == hosts.end()) hosts.push_back(server.host);
+  }
+  return hosts;
+}
+
 /// The commands that install a folder. `is_alone`: the cluster has one server.
 std::string install_commands(const Folder& folder, const std::string& name, const std::string& host, bool is_alone) {
   if (is_alone && is_this_machine(host)) return "  sh " + folder.path(name) + "/install\n";
@@ -49,14 +58,17 @@ void print_install_commands(const Setup& setup) {
   const Folder& folder = setup.folder();
   const std::vector<NodeId>& added = setup.added();
   const std::map<NodeId, std::string> all = folder.servers();
+  const bool is_alone =
+      std::all_of(all.begin(), all.end(), [&all](const auto& node) { return node.second == all.begin()->second; });
   for (const auto& [node, host] : all) {
     if (std::find(added.begin(), added.end(), node) == added.end())
-      std::cout << install_commands(folder, node, host, all.size() == 1);
+      std::cout << install_commands(folder, node, host, is_alone);
   }
   for (const NodeId& node : added)
-    std::cout << install_commands(folder, node, all.at(node), all.size() == 1);
+    std::cout << install_commands(folder, node, all.at(node), is_alone);
   for (const std::string& balancer : setup.balancers())
-    std::cout << install_commands(folder, kBalancerFolder, balancer, all.size() == 1);
+    std::cout << install_commands(folder, kBalancerFolder, balancer, is_alone);
+  if (!setup.backup_host().empty()) std::cout << install_commands(folder, kBackupFolder, setup.backup_host(), is_alone);
 }
 
 /// These steps are part of `inkmesh apply`.
@@ -79,7 +91,9 @@ void print_retirements(const Setup& setup) {
 void report(const Setup& setup, const std::string& name, const std::string& root) {
   const bool is_new = setup.is_new();
   const std::size_t nodes = setup.servers().size();
+  const std::size_t machines = hosts_of(setup).size();
   std::cout << (is_new ? "Created the cluster " : "Updated the cluster ") << name << " with " << counted(nodes, "node")
+            << (machines == nodes ? "" : " on " + counted(machines, "server"))
             << (is_new || setup.added().empty() ? "" : ", and added " + joined(setup.added()))
             << ". Install its folders in this order:\n\n";
   print_install_commands(setup);
@@ -87,12 +101,12 @@ void report(const Setup& setup, const std::string& name, const std::string& root
   print_retirements(setup);
   std::cout << "One command does all of that: inkmesh apply " << root << '\n';
   if (is_new) std::cout << "To let a person sign in and make boards: inkmesh invite NAME\n";
-  if (is_new && nodes == 1) {
+  if (is_new && machines == 1) {
     std::cout << "If you meant to add this server to a cluster, delete " << setup.folder().path("")
               << " instead, and run the command where you created that cluster.\n";
   }
-  if (nodes == 2 && setup.cluster().ack == 2)
-    std::cerr << "Warning: with two nodes, no stroke is acknowledged while either is down. A third node avoids that.\n";
+  if (machines == 2 && setup.cluster().ack == 2)
+    std::cerr << "Warning: with two servers, no stroke is acknowledged while either is down. A third avoids that.\n";
 }
 
 }  // namespace
@@ -117,8 +131,10 @@ int run_init(const InitArguments& arguments) {
                      ". For a new cluster, give the addresses of its servers after the name");
   }
   setup::Setup folder(name, root, is_new && balancers.empty() ? std::vector{hosts.front()} : balancers);
-  for (const std::string& host : hosts)
-    folder.add_server(host);
+  std::vector<std::string> grown = hosts;
+  if (hosts.empty() && arguments.nodes_per_server != 0) grown = setup::hosts_of(folder);
+  for (const std::string& host : grown)
+    folder.add_server(host, arguments.nodes_per_server);
   for (const NodeId& node : arguments.new_keys)
     folder.replace_key(node);
   for (std::size_t i = 0; i < machines.size(); ++i) {

@@ -1,9 +1,11 @@
 #include "cli/init/setup.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -14,12 +16,14 @@
 #include "base/ip_network.h"
 #include "base/text.h"
 #include "base/unicode_text.h"
+#include "cli/backup/nightly_settings.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/private_file.h"
 #include "cli/common/text_input.h"
 #include "cli/common/usage_error.h"
 #include "cli/init/balancer_text.h"
 #include "cli/init/cluster_text.h"
+#include "cli/init/own_certificate.h"
 #include "cli/init/setup_addresses.h"
 #include "cli/init/shipped_files.h"
 #include "cli/init/text_lines.h"
@@ -30,6 +34,10 @@ namespace inkmesh::cli::setup {
 namespace {
 
 constexpr std::string_view kInstalledFolder = "/etc/inkmesh/";
+/// In a server's folder: the client port of its node, and then all its ports.
+constexpr const char* kPortsFile = "/ports";
+constexpr const char* kBackupSettings = "backup.env";
+constexpr const char* kBackupPassword = "restic.password";
 
 std::vector<Server> servers_of(const ClusterConfig& cluster) {
   std::vector<Server> servers;
@@ -40,7 +48,7 @@ std::vector<Server> servers_of(const ClusterConfig& cluster) {
                   host,
                   {parse_network(client.host) && !config::is_wildcard(client) ? client.host : host, client.port},
                   {client.port, node.gossip.listen.port, node.mesh.listen.port}};
-    if (node.admin) server.ports.insert(node.admin->port);
+    if (node.admin) server.ports.insert(server.admin_port = node.admin->port);
     servers.push_back(server);
   }
   return servers;
@@ -69,18 +77,22 @@ std::string admin_urls(const ClusterConfig& cluster, const NodeId& except) {
   return lines;
 }
 
-/// deploy/init/install-node, for a node that `servers` may lack.
-std::string node_installer(const NodeId& node, const ClusterConfig& cluster, const std::vector<Server>& servers) {
-  const NodeSettings* const listed = find_node(cluster.nodes, node);
-  const char* const role = listed == nullptr                          ? "removed"
-                           : config::is_wildcard(listed->mesh.listen) ? "anywhere"
-                                                                      : "at_address";
-  std::string ports;
-  for (const Server& server : servers) {
-    for (const std::uint16_t port : server.node == node ? server.ports : std::set<std::uint16_t>())
-      ports += (ports.empty() ? "" : ",") + std::to_string(port);
+/// Writes these files and their list into a subfolder, and removes those without a text.
+void write_secret_files(const Folder& folder, const std::string& subfolder,
+                        const std::map<std::string, std::string>& texts) {
+  std::set<std::string> names;
+  for (const auto& [name, text] : texts) {
+    text.empty() ? folder.remove(subfolder + name) : folder.write(subfolder + name, text);
+    if (!text.empty()) names.insert(name);
   }
-  return replace_all(replace_all(replace_all(kNodeInstaller, "@NODE@", node), "@ROLE@", role), "@PORTS@", ports);
+  folder.write_list(subfolder + kSecretsFile, names);
+}
+
+std::string port_list(const std::set<std::uint16_t>& ports, const char* separator) {
+  std::string text;
+  for (const std::uint16_t port : ports)
+    text += (text.empty() ? "" : separator) + std::to_string(port);
+  return text;
 }
 
 }  // namespace
@@ -117,8 +129,10 @@ void Setup::read_cluster(const std::vector<std::string>& balancers) {
   servers_ = servers_of(cluster_);
   if (cluster_.tls)
     throw UsageError(path + " has tls, but this command sets up a balancer that terminates TLS. Remove that key");
-  if (find_node(cluster_.nodes, kBalancerFolder) != nullptr)
-    throw UsageError(path + " has a node named balancer, but that is the name of the load balancer's folder");
+  for (const char* const reserved : {kBalancerFolder, kBackupFolder}) {
+    if (find_node(cluster_.nodes, reserved) != nullptr)
+      throw UsageError(path + " has a node named " + reserved + ", but this command needs that name for a subfolder");
+  }
   const auto unknown = std::find_if_not(balancers.begin(), balancers.end(),
                                         [this](const std::string& host) { return is_trusted_proxy(cluster_, host); });
   if (unknown != balancers.end()) {
@@ -137,32 +151,63 @@ std::vector<std::string> Setup::balancers() const {
   return installed_balancers(cluster_, text_);
 }
 
+std::string Setup::backup_host() const {
+  const auto found = std::find_if(servers_.begin(), servers_.end(),
+                                  [this](const Server& server) { return server.node == cluster_.backup_node; });
+  return found == servers_.end() ? "" : found->host;
+}
+
 // ---- edits ----------------------------------------------------------------------------------------------------------
 
-/// The id that the address already has in this folder, or the number after the highest one.
+/// An id that the address has in this folder but not in the cluster file, or the number after the highest one.
 NodeId Setup::id_for(const std::string& host) const {
   std::map<NodeId, std::string> taken = folder_.servers();
   for (const Server& server : servers_)
     taken[server.node] = server.host;
   std::uint64_t highest = 0;
   for (const auto& [node, address] : taken) {
-    if (address == host) return node;
+    if (address == host && find_node(cluster_.nodes, node) == nullptr) return node;
     if (starts_with(node, "ws")) highest = std::max(highest, config::parse_whole(node.substr(2)).value_or(0));
   }
   return "ws" + std::to_string(highest + 1);
 }
 
-void Setup::add_server(const std::string& host) {
+void Setup::add_server(const std::string& host, std::size_t nodes) {
   if (!servers_.empty()) require_one_network({servers_.front().host, host});
+  std::map<std::string, std::size_t> counts;
+  for (const Server& server : servers_)
+    ++counts[server.host];
+  const auto has_fewer = [](const auto& a, const auto& b) { return a.second < b.second; };
+  const std::size_t usual = counts.empty() ? 1 : std::min_element(counts.begin(), counts.end(), has_fewer)->second;
+  const std::size_t present = counts[host];
+  if (nodes != 0 && present > nodes) {
+    throw UsageError(host + " has " + counted(present, "node") + ". To remove a node, delete its entry in " +
+                     folder_.path(kClusterFile));
+  }
+  for (std::size_t count = present; count < (nodes == 0 ? usual : nodes); ++count)
+    add_node(host);
+}
+
+void Setup::add_node(const std::string& host) {
   const NodeId node = id_for(host);
-  if (find_node(cluster_.nodes, node) != nullptr) return;
+  std::set<std::uint16_t> taken;
+  const NodeSettings* sibling = nullptr;
+  for (const Server& server : running_servers()) {
+    if (server.host != host || server.node == node) continue;
+    taken.insert(server.ports.begin(), server.ports.end());
+    if (sibling == nullptr) sibling = find_node(cluster_.nodes, server.node);
+  }
   // Before the address, by which a repeated command knows the server.
   if (!is_new_) folder_.write(node + "/" + kJoinsFile, "");
   folder_.note_server(node, host);
   // The operator may have moved the cluster below a path, and Prometheus expects one port at all servers.
   const NodeSettings model = cluster_.nodes.empty() ? NodeSettings() : cluster_.nodes.front();
-  const std::string entry = node_entry(node, host, model.client_url.empty() ? "https://" + name_ : model.client_url,
-                                       folder_.key_of(node), model.admin ? model.admin->port : kAdminPort);
+  std::string entry = node_entry(node, host, model.client_url.empty() ? "https://" + name_ : model.client_url,
+                                 folder_.key_of(node), free_ports(taken, model.admin ? model.admin->port : kAdminPort));
+  // Otherwise both copies of an acknowledged stroke could be on this server.
+  if (sibling != nullptr && (!sibling->machine.empty() || sibling->mesh.advertise.host != host))
+    entry += "  machine: \"" + machine_of(*sibling) + "\"\n";
+  if (sibling != nullptr && !sibling->zone.empty()) entry += "  zone: \"" + sibling->zone + "\"\n";
   const auto refusal = [&](const std::string& why) {
     return UsageError(node + " cannot be added to " + folder_.path(kClusterFile) + ":\n" + why +
                       "\nAdd this entry to nodes, with what it lacks, and repeat the command:\n" + entry);
@@ -252,6 +297,7 @@ void Setup::check_secrets() const {
 std::vector<std::string> Setup::write() {
   if (!folder_.has(access::kProxySecretName)) folder_.write(access::kProxySecretName, random_secret());
   check_secrets();
+  const std::string certificate = own_certificate(folder_, name_, kBalancerFolder);
   if (!is_new_) {
     // The servers may have any earlier version of a cluster file that comes without its history.
     if (!folder_.has("versions")) folder_.note_rebuilt();
@@ -262,24 +308,40 @@ std::vector<std::string> Setup::write() {
   folder_.note_version(present_balancer_file());
   save(kClusterFile, text_);
   save(kBalancerFile, balancer_text);
+  write_backup();
   write_nodes();
-  write_balancer(balancer_text);
+  write_balancer(balancer_text, certificate);
   return mended;
 }
 
-void Setup::write_balancer(const std::string& text) const {
+void Setup::write_balancer(const std::string& text, const std::string& certificate) const {
   const std::string subfolder = std::string(kBalancerFolder) + "/";
   folder_.write(subfolder + kBalancerFile, text);
-  if (has_sign_on_proxy(cluster_)) {
-    // The balancer knows no byte order mark, UTF-16 or CRLF.
-    const std::string secret = access::secret_in(as_utf8(folder_.read(access::kProxySecretName)));
-    folder_.write(subfolder + access::kProxySecretName, secret + "\n");
-    folder_.write_list(subfolder + kSecretsFile, {access::kProxySecretName});
-  } else {
-    folder_.remove(subfolder + access::kProxySecretName);
-    folder_.remove(subfolder + kSecretsFile);
-  }
+  std::map<std::string, std::string> secrets{{name_ + ".pem", certificate}, {access::kProxySecretName, ""}};
+  // The balancer knows no byte order mark, UTF-16 or CRLF.
+  if (has_sign_on_proxy(cluster_))
+    secrets[access::kProxySecretName] = access::secret_in(as_utf8(folder_.read(access::kProxySecretName))) + "\n";
+  write_secret_files(folder_, subfolder, secrets);
   write_installer(kBalancerFolder, replace_all(kBalancerInstaller, "@NAME@", name_));
+}
+
+void Setup::write_backup() const {
+  if (cluster_.backup_node.empty()) return folder_.remove(kBackupFolder);
+  const std::string path = folder_.path(kBackupSettings);
+  const std::string text = folder_.has(kBackupSettings) ? text_of_file(folder_.read(kBackupSettings), path) : "";
+  NightlySettings settings(parse_environment_file(text));
+  if (!settings.mistake.empty()) throw UsageError(path + ": " + settings.mistake);
+  if (!starts_with(settings.folder, "/")) throw UsageError(path + ": FOLDER must begin with a slash");
+  std::map<std::string, std::string> secrets{{kBackupSettings, text}, {kBackupPassword, ""}};
+  if (settings.restic["RESTIC_PASSWORD_FILE"] == settings.default_password_file()) {
+    if (!folder_.has(kBackupPassword)) folder_.write(kBackupPassword, random_secret());
+    secrets[kBackupPassword] = folder_.read(kBackupPassword);
+  }
+  for (const auto& [name, secret] : secrets)
+    folder_.note_version(secret);
+  write_secret_files(folder_, std::string(kBackupFolder) + "/", secrets);
+  write_installer(kBackupFolder, replace_all(replace_all(kBackupInstaller, "@NODE@", cluster_.backup_node), "@FOLDER@",
+                                             shell_quoted(settings.folder)));
 }
 
 void Setup::save(const std::string& name, const std::string& text) const {
@@ -301,16 +363,56 @@ void Setup::write_nodes() const {
     }
     write_secrets(node);
   }
+  const std::vector<Server> running = running_servers();
+  for (const Server& server : running)
+    folder_.write(server.node + "/firewall.nft", firewall_rules(server.host, running, peers, cluster_));
   for (const Server& server : servers_) {
-    folder_.write(server.node + "/firewall.nft",
-                  firewall_rules(server.host, servers_, peers, cluster_.trusted_proxies));
+    folder_.write(server.node + kPortsFile,
+                  std::to_string(server.client.port) + " " + port_list(server.ports, " ") + "\n");
     const std::string joins = server.node + "/" + kJoinsFile;
     if (folder_.has(joins)) folder_.write(joins, admin_urls(cluster_, server.node));
   }
   for (const auto& [node, host] : all) {
     folder_.write(node + "/" + kClusterFile, text_);
-    write_installer(node, node_installer(node, cluster_, servers_));
+    write_installer(node, node_installer(node));
   }
+}
+
+/// With the removed nodes, whose ports must stay closed to strangers also on a server that keeps other nodes.
+std::vector<Server> Setup::running_servers() const {
+  std::vector<Server> running = servers_;
+  for (const auto& [node, host] : folder_.servers()) {
+    if (find_node(cluster_.nodes, node) != nullptr || !folder_.has(node + kPortsFile)) continue;
+    Server server{node, host, {host, 0}, {}};
+    std::istringstream ports(folder_.read(node + kPortsFile));
+    if (!(ports >> server.client.port)) continue;
+    server.ports = {std::istream_iterator<std::uint16_t>(ports), {}};
+    running.push_back(server);
+  }
+  return running;
+}
+
+/// deploy/init/install-node, also for a removed node.
+std::string Setup::node_installer(const NodeId& node) const {
+  const NodeSettings* const listed = find_node(cluster_.nodes, node);
+  const std::map<NodeId, std::string> all = folder_.servers();
+  std::map<std::string, std::string> values;
+  values["@NODE@"] = node;
+  values["@ROLE@"] = listed == nullptr                          ? "removed"
+                     : config::is_wildcard(listed->mesh.listen) ? "anywhere"
+                                                                : "at_address";
+  values["@BACKUP@"] = backup_host().empty() ? "nowhere" : backup_host() == all.at(node) ? "here" : "elsewhere";
+  std::string& ports = values["@PORTS@"];
+  for (const Server& server : servers_) {
+    if (server.node == node) ports = port_list(server.ports, ",");
+  }
+  for (const auto& [other, host] : all) {
+    if (host == all.at(node)) values["@NEIGHBOURS@"] += other + " ";
+  }
+  std::string script = kNodeInstaller;
+  for (const auto& [name, value] : values)
+    script = replace_all(std::move(script), name, value);
+  return script;
 }
 
 /// A removed server gets no new secret, because it may be removed for having been broken into.

@@ -6,6 +6,7 @@ namespace inkmesh::cli::setup {
 extern const char* const kHaproxyFile;
 extern const char* const kNodeInstaller;
 extern const char* const kBalancerInstaller;
+extern const char* const kBackupInstaller;
 extern const char* const kSurveyScript;
 extern const char* const kRetireScript;
 

@@ -16,8 +16,7 @@ std::string file_with(const std::vector<std::string>& hosts) {
   for (std::size_t i = 0; i < hosts.size(); ++i) {
     const std::string key = access::NodeKey::generate().public_text();
     text =
-        with_entry(text, node_entry("ws" + std::to_string(i + 1), hosts[i], "https://a.example.org", key, kAdminPort))
-            .value();
+        with_entry(text, node_entry("ws" + std::to_string(i + 1), hosts[i], "https://a.example.org", key, {})).value();
   }
   return text;
 }
@@ -33,6 +32,17 @@ TEST(ClusterText, ANodeWithAPublicAddressMayBeBehindNat) {
   const ClusterConfig cluster = config::parse_cluster(file_with({"203.0.113.7", "203.0.113.8", "10.0.0.9"}), "");
   expect_listening(cluster.nodes[0], "0.0.0.0", "203.0.113.7");
   expect_listening(cluster.nodes[2], "10.0.0.9", "10.0.0.9");
+}
+
+TEST(ClusterText, TheNodesOfAServerShareNoPort) {
+  // An admin port of 9090, as in older folders, lies in the way of the tenth gossip port.
+  std::set<std::uint16_t> taken;
+  for (std::size_t nodes = 1; nodes <= 16; ++nodes) {
+    const NodePorts ports = free_ports(taken, 9090);
+    EXPECT_EQ(ports.client, 8080 + nodes);
+    taken.insert({ports.client, ports.gossip, ports.mesh, ports.admin});
+    EXPECT_EQ(taken.size(), 4 * nodes);
+  }
 }
 
 TEST(ClusterText, OnlyTheNamedServerMovesBehindNat) {

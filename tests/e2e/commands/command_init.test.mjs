@@ -58,7 +58,7 @@ it('a repeated command changes nothing, and a server has only its own key', asyn
 it('after a failure at any file, the command continues with the keys that it has made', async (test) => {
   const { init, files, file, read, refused } = await workplace(test);
   const servers = ['10.0.0.7', '10.0.0.8'];
-  assert.match(await init(...servers), /with two nodes, no stroke is acknowledged while either is down/);
+  assert.match(await init(...servers), /with two servers, no stroke is acknowledged while either is down/);
   const names = Object.keys(await files()).sort();
   for (const name of names) {
     await rm(file(''), { recursive: true });
@@ -176,6 +176,58 @@ it('the firewalls stay open to a removed server until its folder is deleted', as
   await rm(file('ws2'), { recursive: true });
   await init();
   assert.doesNotMatch(await read('ws1/firewall.nft'), /10.0.0.8/);
+});
+
+it('the nodes of a server get their own ports and count as one machine, also while one of them leaves', async (test) => {
+  const { init, edit, read, file, files, attempt, refused } = await workplace(test);
+  assert.match(await init('10.0.0.7', '10.0.0.8', '--nodes-per-server', '2'), /4 nodes on 2 servers[^]*with two servers/);
+  const first = await files();
+  await init('10.0.0.8');
+  assert.deepEqual(await files(), first);
+  await refused(['init', NAME, '--nodes-per-server', '1'], /10\.0\.0\.7 has 2 nodes\. To remove a node/);
+  assert.match(await init('10.0.0.9'), /added ws5, ws6/);
+  assert.match(await read('haproxy.cfg'), /server ws6 10\.0\.0\.9:8082/);
+
+  await edit('cluster.yaml', (text) => `${text.replace(/- id: ws[12]\n/g, '$&    machine: rack1\n')}prometheus: [10.0.0.3]\n`);
+  await init('10.0.0.7', '--nodes-per-server', '3');
+  assert.match((await attempt('check', file('cluster.yaml'))).stdout, /ws7 [^]*run on 3 machines/);
+  assert.match(await read('ws1/firewall.nft'), /{ 11081, 11082, 11083 } ip saddr 10\.0\.0\.3 accept/);
+
+  await edit('cluster.yaml', (text) => text.replace(/ {2}- id: ws4\n(.*\n){5}/, ''));
+  await init();
+  assert.match(await read('ws3/firewall.nft'), /11081, 11082 } drop/);
+  assert.equal(await read('ws4/firewall.nft'), await read('ws3/firewall.nft'));
+});
+
+it("only the backup's server gets its secrets, and only the balancer a certificate that browsers accept", async (test) => {
+  const { init, edit, files, file, cwd, refused } = await workplace(test);
+  const holders = async (name) => Object.keys(await files()).filter((each) => each.endsWith(name)).sort();
+  await init('10.0.0.7');
+  await edit('cluster.yaml', (text) => text.replace('# backup_node', 'backup_node'));
+  await writeFile(file('backup.env'), 'KEEP_DAYS=4w\n', { mode: 0o600 });
+  await refused(['init', NAME], /backup\.env: KEEP_DAYS/);
+  await edit('backup.env', () => 'KEEP_DAYS=7\n');
+  assert.match(await init(), /sh nightly-backup\/install/);
+  assert.deepEqual(await holders('restic.password'), ['nightly-backup/restic.password', 'restic.password']);
+  await edit('cluster.yaml', (text) => text.replace('backup_node', '# backup_node'));
+  await init();
+  assert.deepEqual(await holders('backup.env'), ['backup.env']);
+
+  const pemFor = async (name) => (await run('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=a',
+    '-addext', `subjectAltName=DNS:${name}`, '-keyout', '-'], { cwd })).stdout.split(/(?=-----BEGIN CERT)/);
+  const [[key, certificate], other] = await Promise.all([pemFor('*.example.org'), pemFor('example.org')]);
+  const put = (text) => writeFile(file(`${NAME}.pem`), text, { mode: 0o600 });
+  for (const [text, message] of [[certificate, /expected the private key/], [certificate + other[0], /is not the private key/],
+    [other.join(''), /is not a certificate for board\.example\.org/], ['', /expected a certificate/]]) {
+    await put(text);
+    await refused(['init', NAME], message);
+  }
+  await put((certificate + key).replaceAll('\n', '\r\n'));
+  await init();
+  assert.deepEqual(await holders('.pem'), [`balancer/${NAME}.pem`, `${NAME}.pem`]);
+  await rm(file(`${NAME}.pem`));
+  await init();
+  assert.deepEqual(await holders('.pem'), []);
 });
 
 it('a lost folder is made again from the files of a server, without new keys', async (test) => {
