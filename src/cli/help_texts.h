@@ -360,7 +360,7 @@ inline constexpr const char* kBackupHelp = R"(Copy the whole cluster into a fold
 Copies drawings, documents, files, history, deletions and revocations while the cluster runs. A later run copies only what
 has changed, and applies deletions. An interrupted run leaves the backup usable, and the next one continues it. The command
 needs the same rights as 'inkmesh list', and signs its own token if it has the cluster file. For a backup every night, with
-generations: systemctl enable --now inkmesh-backup.timer
+generations: set backup_node in the folder of 'inkmesh init', and run 'inkmesh apply'.
 
   inkmesh backup https://draw.example.org /backup/inkmesh
   inkmesh backup --config /etc/inkmesh/cluster.yaml /backup/inkmesh
@@ -378,7 +378,7 @@ generations: systemctl enable --now inkmesh-backup.timer
   5   no run has been complete yet
 
 --check-generation does the same with the newest generation of the nightly backup, on any machine that has its
-/etc/inkmesh/backup.env and password. It exits with 4 if that generation cannot be read.
+backup.env and password, from the cluster's folder or this server. It exits with 4 if that generation cannot be read.
 
 'inkmesh restore' brings back everything, and 'inkmesh export FOLDER CHANNEL' one drawing or document.
 )";

@@ -157,7 +157,7 @@ void describe_node(CLI::App& command, NodeArguments& arguments) {
   command.add_flag("--log-json", options.log_json, "Log as JSON instead of text");
   command.add_flag("--restored", options.restored,
                    "The store comes from a backup: collect newer strokes from the other nodes");
-  add(command, "--threads", options.threads, "Threads for clients; 0: one for every two cores", "N")
+  add(command, "--threads", options.threads, "Threads for clients; 0: one for every two cores of its share", "N")
       ->check(CLI::Range(0U, 64U))
       ->capture_default_str();
   add(command, "--ready-fd", options.ready_fd, "File descriptor that gets a line when clients can connect", "FD");

@@ -99,6 +99,7 @@ it('all servers are lost, and the folder brings the drawings back', async () => 
   for (const server of [A, B, C, D]) {
     await cloud.on(server, "systemctl stop 'inkmesh@*' inkmesh-backup.timer; rm -rf /etc/inkmesh/* /var/lib/inkmesh/* /var/backups/inkmesh");
   }
+  assert.match(await atLaptop('inkmesh backup --check-generation'), /checksums +all correct/);
   // The steps of docs/operating/restore.md#if-all-disks-were-lost.
   const { code, stdout, stderr } = await cloud.attemptAsUser(LAPTOP, `inkmesh apply ${NAME} --yes`);
   assert.ok(code === 0 || code === 4, stdout + stderr);

@@ -16,6 +16,7 @@
 #include "cli/backup/backup_notices.h"
 #include "cli/backup/generations.h"
 #include "cli/backup/nightly_settings.h"
+#include "cli/common/cluster_folder.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/private_file.h"
@@ -30,14 +31,22 @@ namespace {
 constexpr std::uint64_t kNightlyWarnAfterS = 129'600;
 
 /// The environment has the last word, as under systemd, which has put the file's variables there.
-NightlySettings load_nightly_settings() {
+NightlySettings load_nightly_settings(const std::string& file = kBackupSettingsFile) {
   Environment variables = own_environment();
-  if (::access(kBackupSettingsFile, R_OK) == 0)
-    variables.merge(parse_environment_file(text_of_file(read_bytes(kBackupSettingsFile), kBackupSettingsFile)));
+  if (::access(file.c_str(), R_OK) == 0) variables.merge(parse_environment_file(text_of_file(read_bytes(file), file)));
   // For this process too, because of SSL_CERT_FILE and the variables for proxies.
   for (const auto& [name, value] : variables)
     ::setenv(name.c_str(), value.c_str(), 0);
   return NightlySettings(std::move(variables));
+}
+
+/// A copy of the cluster's folder is enough to read the generations.
+NightlySettings settings_for_reading() {
+  const std::optional<OwnCluster> own = find_own_cluster();
+  if (!own || !own->is_folder || own->config.backup_node.empty()) return load_nightly_settings();
+  NightlySettings settings = load_nightly_settings(own->source + "/" + kBackupSettings);
+  if (settings.uses_default_password()) settings.restic["RESTIC_PASSWORD_FILE"] = own->source + "/" + kBackupPassword;
+  return settings;
 }
 
 class NightlyRun {
@@ -183,7 +192,7 @@ int run_nightly_backup() {
 }
 
 int run_generation_check(const BackupArguments& arguments) {
-  const NightlySettings settings = load_nightly_settings();
+  const NightlySettings settings = settings_for_reading();
   const std::filesystem::path kept = arguments.url;
   if (!kept.empty() && std::filesystem::exists(kept))
     throw UsageError(kept.string() + " exists already. Name a new folder for the generation");

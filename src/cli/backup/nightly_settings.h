@@ -12,6 +12,9 @@
 namespace inkmesh::cli {
 
 inline constexpr const char* kBackupSettingsFile = "/etc/inkmesh/backup.env";
+/// Their names in the folder of `inkmesh init`.
+inline constexpr const char* kBackupSettings = "backup.env";
+inline constexpr const char* kBackupPassword = "restic.password";
 
 /// The variables in such a file, as systemd reads them. A line may also begin with `export`, as in restic's manual, which systemd would ignore.
 Environment parse_environment_file(std::string_view text);
@@ -27,7 +30,11 @@ struct NightlySettings {
     return folder + "/generations";
   }
   std::string default_password_file() const {
-    return folder + "/restic.password";
+    return folder + "/" + kBackupPassword;
+  }
+  bool uses_default_password() const {
+    const auto file = restic.find("RESTIC_PASSWORD_FILE");
+    return file != restic.end() && file->second == default_password_file();
   }
 
   std::string mistake;  ///< empty: the settings are usable

@@ -36,8 +36,6 @@ namespace {
 constexpr std::string_view kInstalledFolder = "/etc/inkmesh/";
 /// In a server's folder: the client port of its node, and then all its ports.
 constexpr const char* kPortsFile = "/ports";
-constexpr const char* kBackupSettings = "backup.env";
-constexpr const char* kBackupPassword = "restic.password";
 
 std::vector<Server> servers_of(const ClusterConfig& cluster) {
   std::vector<Server> servers;
@@ -329,11 +327,11 @@ void Setup::write_backup() const {
   if (cluster_.backup_node.empty()) return folder_.remove(kBackupFolder);
   const std::string path = folder_.path(kBackupSettings);
   const std::string text = folder_.has(kBackupSettings) ? text_of_file(folder_.read(kBackupSettings), path) : "";
-  NightlySettings settings(parse_environment_file(text));
+  const NightlySettings settings(parse_environment_file(text));
   if (!settings.mistake.empty()) throw UsageError(path + ": " + settings.mistake);
   if (!starts_with(settings.folder, "/")) throw UsageError(path + ": FOLDER must begin with a slash");
   std::map<std::string, std::string> secrets{{kBackupSettings, text}, {kBackupPassword, ""}};
-  if (settings.restic["RESTIC_PASSWORD_FILE"] == settings.default_password_file()) {
+  if (settings.uses_default_password()) {
     if (!folder_.has(kBackupPassword)) folder_.write(kBackupPassword, random_secret());
     secrets[kBackupPassword] = folder_.read(kBackupPassword);
   }
