@@ -4,7 +4,7 @@ set(deploy ${CMAKE_SOURCE_DIR}/deploy)
 install(TARGETS inkmesh DESTINATION bin)
 install(FILES ${deploy}/inkmesh.1 DESTINATION share/man/man1)
 install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/inkmesh RENAME changelog)
-install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf ${deploy}/large_servers.yaml DESTINATION share/doc/inkmesh/examples)
+install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf DESTINATION share/doc/inkmesh/examples)
 install(FILES ${deploy}/monitoring/prometheus.yml ${deploy}/monitoring/inkmesh.rules.yml ${deploy}/monitoring/grafana.json
   DESTINATION share/doc/inkmesh/examples)
 # By name, because `configure` may have left keys in that folder.

@@ -58,3 +58,5 @@ log_level: warning
 log_format: json
 origins: ["https://app.example.org", "http://localhost:5173"]
 trusted_proxies: [10.0.0.2, "::1", 10.1.0.0/16]
+prometheus: [10.0.0.3]
+backup_node: ws1

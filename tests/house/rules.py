@@ -61,7 +61,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'cli/formats': ('cli/common', 'services/shapes/shape_format.h'),
     'cli/drawings': ('cli/formats',),
     'cli/admin': ('cli/common', 'wiring/wiring.h', 'node/process/host_names.h', 'node/status/backup_record.h'),
-    'cli/init': ('cli/common', 'node/process/host_names.h'),
+    'cli/init': ('cli/common', 'cli/backup/nightly_settings.h', 'node/process/host_names.h'),
     'cli/apply': ('cli/init', 'cli/admin'),
     'cli/dev': ('cli/common', 'server/http_reader.h'),
     'cli/backup': ('cli/drawings', 'cli/admin', 'store', 'wire', 'node/status/backup_record.h'),

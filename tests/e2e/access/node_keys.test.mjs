@@ -110,7 +110,7 @@ it('a cluster without keys gets keys without losing a stroke', async () => {
     return until('the author draws on', () => published.length >= before + 3);
   };
   await drawsOn();
-  // As in docs/operating/node_keys.md: keys and the new file on all servers, then restart one node after the other.
+  // As in docs/operating/by_hand.md: keys and the new file on all servers, then restart one node after the other.
   await cluster.addKeys();
   for (const node of cluster.nodes) {
     await node.stop();

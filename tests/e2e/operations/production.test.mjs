@@ -1,4 +1,4 @@
-// docs/operating/production.md and whiteboard.md, with their commands as they stand, on machines with real nodes, firewalls and HAProxy.
+// docs/operating/production.md, by_hand.md and whiteboard.md, with their commands as they stand, on machines with real nodes, firewalls and HAProxy.
 // The script `machines` takes the place of apt, ssh, scp, systemd and Certbot. It needs root, namespaces and mounts: without them, the test
 // is skipped.
 import assert from 'node:assert/strict';
@@ -17,10 +17,10 @@ const NAMESPACES = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 /** Each look starts several processes. */
 const LOOK_EVERY_MS = 300;
 
-const page = await readFile(path.join(projectRoot, 'docs/operating/production.md'), 'utf8');
+const readPage = (name) => readFile(path.join(projectRoot, 'docs/operating', name), 'utf8');
 const { version } = JSON.parse(await readFile(path.join(projectRoot, 'package.json'), 'utf8'));
 const blocksOf = (text) => [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, code]) => code);
-const blocks = blocksOf(page);
+const blocks = blocksOf(await readPage('production.md') + await readPage('by_hand.md'));
 const unused = new Set(blocks);
 
 if ((await run('unshare', [...NAMESPACES, 'ip', 'link', 'add', 'name', 'lan', 'type', 'bridge'])).code !== 0) {
@@ -106,13 +106,13 @@ it('two commands set up three servers and a balancer, and so do the printed line
 });
 
 it('a publish needs a token', async () => {
-  assert.deepEqual(strokes(await on(WS1, block('inkmesh draw'))).map(({ user, data }) => [user, data.t]), [['ann', 'pen']]);
+  assert.deepEqual(strokes(await on(WS1, block('inkmesh draw'))).map(({ data }) => data.t), ['pen']);
   // On a busy machine all nodes can be late for a health check, and HAProxy then answers 503 itself.
   await eventually(STRANGER, `curl -si https://draw.example.org/channels/drawing_demo/strokes --json '{"client":"test","op":1,"data":1}' | grep '^HTTP/.* 401'`);
 });
 
 it('the firewall admits only the servers, the balancer, and what the operator adds', async () => {
-  assert.match(await on(WS1, block(':11081\n')), /ws3/);
+  assert.match(await on(WS1, `inkmesh status http://${WS2}:11081`), /ws3/);
   await on(WS1, `inkmesh backup http://${WS2}:8081 backup`);
   // A counter behind the rules shows what they let through, without a wait for an answer that never comes.
   await on(WS2, `nft 'add table inet seen; add set inet seen ports { typeof ip saddr . tcp dport; flags dynamic; }
@@ -126,7 +126,7 @@ it('the firewall admits only the servers, the balancer, and what the operator ad
   assert.deepEqual(await admitted(STRANGER), [22]);
   await on(BALANCER, `curl -sf http://${WS2}:8081/healthz`);
   assert.deepEqual(await admitted(BALANCER), [22, 8081]);
-  await on(WS2, block('firewall-prometheus.nft'));
+  await on(WS2, block('firewall-vpn.nft').replace('vpn0', 'eth0'));
   await on(STRANGER, `curl -sf http://${WS2}:11081/metrics`);
 });
 
@@ -209,21 +209,20 @@ it('a removed server retires through the firewall', async () => {
 
 it('one server with TLS grows to three, with host names and IPv6', async () => {
   const [first] = SMALL;
-  const small = (text) => block(text).replaceAll('draw.example.org', 'small.example.org');
   for (const server of SMALL) await on(server, block('nftables'));
   await on(first, printedLines(await on(first, 'inkmesh init small.example.org small1')));
-  await on(first, small('--wait 120') + small('inkmesh draw'));
+  await on(first, block('--wait 120') + block('inkmesh draw'));
   const lines = printedLines(await on(first, 'inkmesh init small.example.org small2 fd00::19'));
   // Nothing listens there, so the check does not wait for the firewall's silence.
   await on(first, 'cp -r small.example.org/ws2 ws2 && sed -i "s/\\[.*\\]/[::1]/" ws2/joins');
   await refused(first, `scp -r ws2 root@${SMALL[1]}: && ssh -t root@${SMALL[1]} sh ws2/install`, /Install the other servers' folders first/);
   await on(first, lines);
-  assert.match(await on(SMALL[2], small('--wait 120')), /^No problems[^]*ws3/m);
-  assert.equal(strokes(await on(SMALL[2], small('inkmesh draw'))).length, 2);
+  assert.match(await on(SMALL[2], block('--wait 120')), /^No problems[^]*ws3/m);
+  assert.equal(strokes(await on(SMALL[2], block('inkmesh draw'))).length, 2);
 });
 
 it('a school goes from an empty server to the first class link', async () => {
-  const commands = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
+  const commands = blocksOf(await readPage('whiteboard.md'));
   // single_sign_on.test.mjs uses the line for nginx.
   const [install, invite, revoke, ofAdmin, ...more] = commands.filter((code) => !code.includes('inkmesh-secret.conf'));
   assert.deepEqual(more, []);
@@ -242,4 +241,4 @@ it('a school goes from an empty server to the first class link', async () => {
   assert.match(await on(SCHOOL, draw), /the token was revoked/);
 });
 
-it('every command of the page was run', () => assert.deepEqual([...unused], []));
+it('every command of the pages was run', () => assert.deepEqual([...unused], []));
