@@ -320,7 +320,9 @@ class ApplyCommand {
   std::string retirement_warning(const NodeId& node, const std::string& host) const {
     return "Once the cluster has all its strokes, the store and secrets of " + node + " at " + host +
            " will be erased." +
-           (facts_.at(host).runs_backups && setup_.backup_host().empty() ? " THE NIGHTLY BACKUP RUNS THERE, so set backup_node." : "") +
+           (facts_.at(host).runs_backups && setup_.backup_host().empty()
+                ? " THE NIGHTLY BACKUP RUNS THERE, so set backup_node."
+                : "") +
            (is_this_machine(host) ? " That is this machine, so move this folder to another one afterwards." : "");
   }
 

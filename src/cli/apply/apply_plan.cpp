@@ -61,9 +61,9 @@ class Planner {
       if (!answers(former.host)) plan_.dead.push_back(former);
       if (is_installed(former)) plan_.stops.push_back(former);
     }
-    if (plan_.stops.size() > 1) {
-      throw UsageError(plan_.stops[0].node + " and " + plan_.stops[1].node +
-                       " both move to other machines, which start " +
+    for (const NodeAt& other : plan_.stops) {
+      if (other.host == plan_.stops[0].host) continue;
+      throw UsageError(plan_.stops[0].node + " and " + other.node + " both move to other machines, which start " +
                        "empty. Replace one running server at a time, so that each stroke keeps a copy");
     }
     plan_.retires = plan_.stops;
