@@ -8,7 +8,7 @@
 //   - answer every Read, FindOp, Compact, Erase and AskIndex;
 //   - send a SendFrame or report PeerDisconnected: a frame is never lost silently;
 //   - return send credit for what has left a connection, or a slow client is never written to again;
-//   - call step(Tick) no later than next_wakeup();
+//   - call step(Tick) no later than next_wakeup(), with the progress of its store, and then ask wants_test_write();
 //   - end the process on Halt. A new process gets a new epoch.
 // One thread at a time may use a core. src/node/loop.cpp is the caller in a node, tests/sim the one in the simulator.
 #pragma once
@@ -37,6 +37,7 @@ struct CoreSettings : NodeList {
   std::vector<NodeSettings> entries;  ///< of `nodes` in the cluster file. The core only remembers them
   std::uint64_t addresses = 0;        ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
+  std::string store_path;             ///< names the disk in the log
   LimitSettings client_limits;        ///< `limits` of the cluster file, until LimitsChanged
   bool checks_tokens = false;         ///< the cluster file has `auth` with keys, until LimitsChanged
   std::vector<KeepRule> keep;         ///< the first one that matches a channel counts
@@ -91,11 +92,14 @@ class Core {
   /// True while the store reads for a client or a peer: the caller should not delay its next turn.
   bool reading() const;
   /// True while so much waits for the store, or for peers, that a further stroke would be late. The caller should leave requests of
-  /// clients where they are: what it takes later, it can take in fair order.
+  /// clients where they are: what it takes later, it can take in fair order. A hanging disk is no such reason, because the node
+  /// must still answer its monitoring.
   bool behind() const;
   /// After end_turn(): true while this node or a peer is behind with the work that strokes cause later. The caller should then read the
   /// clients that send the most only slowly. See core/clients/backlogs.h.
   bool has_backlog() const;
+  /// After step(Tick): true if the store should write and flush a block, because no commit has shown for a while how its disk is.
+  bool wants_test_write() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
   /// Histories are incomplete only because a restarted node might have been rolled back. That can last for days, so nobody should wait.

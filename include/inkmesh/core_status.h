@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "inkmesh/disk_loss.h"
+#include "inkmesh/duration_histogram.h"
 #include "inkmesh/node_list.h"
 #include "inkmesh/problem.h"
 #include "inkmesh/resync_reason.h"
@@ -18,9 +19,10 @@ namespace inkmesh {
 /// This node's knowledge of a peer. Counters begin with this process.
 struct PeerStatus {
   NodeId id;
-  std::string state;  ///< "up", "suspect", "down", "unknown"
-  Epoch epoch;        ///< empty: never heard from
-  bool full = false;  ///< its store is full
+  std::string state;         ///< "up", "suspect", "down", "unknown"
+  Epoch epoch;               ///< empty: never heard from
+  bool full = false;         ///< its store is full
+  bool has_standin = false;  ///< as a home, it was down or late in the last seconds
   bool needs_resync = false;
   bool resync_waits = false;                  ///< this node's resync waits for the peer
   bool same_list = false;                     ///< it has this node's node list, replicas and ack
@@ -111,8 +113,10 @@ struct CoreStatus {
       lacks_quorum;  ///< the nodes that are up are not these, which an acknowledgement needs: "2 machines". Empty: they are
   bool full = false;  ///< an append found no room in the last 2 s
   bool is_over_fill =
-      false;            ///< it refuses strokes for lack of room. After 90 % that lasts until less than 88 % is used
-  Epoch superseded_by;  ///< the process that the peers use in place of this one; empty: none
+      false;  ///< it refuses strokes for lack of room. After 90 % that lasts until less than 88 % is used
+  DiskStatus disk;
+  DurationHistogram ack_durations;  ///< from the turn that takes a publish to the turn that acknowledges it
+  Epoch superseded_by;              ///< the process that the peers use in place of this one; empty: none
   std::vector<PeerStatus> peers;
   std::vector<ChannelStatus> busy_channels;  ///< at most 24, in no order
   std::vector<StrokesAhead> strokes_ahead;

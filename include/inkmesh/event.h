@@ -1,6 +1,7 @@
 // The events of the core: what clients, the store, other nodes and the clock tell it.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -131,6 +132,7 @@ struct Publish {
   /// With `retry`: `client` is only a name that an earlier attempt may have had. If that has no such stroke, this name is used.
   ClientName next_client = {};
   bool lacks_admin = false;  ///< its caller is refused while the drawing is frozen
+  TimeUs arrived_us = 0;     ///< only the core sets it
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -394,8 +396,17 @@ struct KeyRefused {
 
 // ---- time and the end -----------------------------------------------------------------------------------------------
 
+/// How far the store's threads have come. Each counter rises when an operation begins and when it ends, so it is odd while one runs.
+struct DiskProgress {
+  std::uint64_t writes = 0;                 ///< commits and test writes
+  std::array<std::uint64_t, 3> reads = {};  ///< of threads for which clients wait
+  std::uint64_t upkeep = 0;                 ///< waits for any transaction of a checkpoint or a compaction
+};
+
 /// Due whenever next_wakeup() has come.
-struct Tick {};
+struct Tick {
+  DiskProgress disk = {};
+};
 
 /// The node is about to stop: it stops being ready. What is pending goes on.
 struct Drain {};

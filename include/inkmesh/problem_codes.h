@@ -19,6 +19,7 @@
   X(starting, reason, "The node waits for its peers or its store after a start, or to learn which tokens were revoked.", "Wait. If it lasts, check the peers that the text names.") \
   X(draining, reason, "The node is about to stop.", "None. It stops once its last strokes are stored.") \
   X(store_full, reason, "The store of this node or of a peer refuses new strokes.", "Free space on its disk, or raise `storage.map_size` and restart it.") \
+  X(disk_hangs, reason, "The node's disk does not finish a write or a read, so the node stores no strokes.", "Check the disk that the text names. The node continues by itself when the disk does.") \
   X(clock_wrong, reason, "The node's clock is over 60 s off the cluster's median.", "Repair its time synchronization.") \
   X(certificate_expired, reason, "The node's certificate has expired.", "Replace the certificate and its key. The node loads them by itself.") \
   X(certificate_not_yet_valid, reason, "The node's certificate is not valid yet.", "Check the node's clock. If it is right, use another certificate.") \
@@ -61,6 +62,7 @@
   X(strokes_ahead, problem, "Strokes of a node have times more than a day in the future.", "Repair that node's clock.") \
   X(memory_nearly_full, problem, "The node uses 90 % of `limits.memory` or more.", "Raise the limit, or add a node.") \
   X(store_nearly_full, problem, "The store is 80 % full, or will be full within a week.", "Free space on the disk, or raise `storage.map_size` and restart the node.") \
+  X(disk_slow, problem, "Writes to the node's disk take 0.3 s or more, and its clients wait for each.", "Stop other programs that load the disk, or move the store to a faster one.") \
   X(index_missing, problem, "The node had no space for its store's index, so it is slow.", "Free space or raise `storage.map_size`, and restart the node.") \
   X(deleted_bytes_remain, problem, "The disk still has the bytes of deleted strokes, and their removal has failed or is overdue.", "Remove the cause that the text names, or restart the node.") \
   X(scrub_overdue, problem, "No scrub has finished in 7 days of uptime.", "Run `inkmesh verify` at a quiet time.") \
@@ -79,6 +81,7 @@
   X(store_filling, note, "The store is 70 % full, or will be full within a week. The text names its largest drawings.", "Delete those that are not needed, set `size_limits`, or give the store more space.") \
   X(history_trimmed, note, "Before the upgrade, the store dropped erased strokes early. Now it would refuse strokes instead.", "Give the store more space, or lower `history_days`.") \
   X(cursors_ahead, note, "Readers had strokes that no node has, and were told to start over.", "None after a restore. Otherwise check whether a disk was rolled back, and restore a newer backup.") \
+  X(tokens_refused, note, "The node has refused many tokens in the last 5 minutes. Anybody can cause that, so it is no problem by itself.", "If people cannot connect, correct what the text names.") \
   X(loopback_for_clients, note, "The node listens for clients only on a loopback address.", "None if a proxy runs on the same machine. Otherwise use another address.") \
   X(open_to_all, note, "Everybody who reaches a client port can read and write all drawings.", "Set up `auth`, unless you want this.") \
   X(links_unencrypted, note, "Links between nodes are not encrypted.", "Give the nodes keys, unless their network is private.") \

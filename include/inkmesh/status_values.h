@@ -63,6 +63,15 @@ struct LostStrokes {
   TimeUs last_us = 0;   ///< when the last of them was given up
 };
 
+/// See core/clients/disk_health.h.
+struct DiskStatus {
+  enum class State : std::uint8_t { well, slow, hanging };
+  State state = State::well;
+  std::string path = {};            ///< of the store
+  std::uint64_t waited_ms = 0;      ///< by the oldest operation that has not ended
+  std::uint64_t slow_write_ms = 0;  ///< the duration of the last slow write
+};
+
 /// Lost strokes and similar permanent losses are reported for this long.
 constexpr TimeUs kLostShownUs = TimeUs{30} * 86'400 * 1'000'000;
 

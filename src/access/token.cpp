@@ -349,12 +349,12 @@ std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text,
     return name_of(key.signature.algorithm()) == header.algorithm && key.is_named_by(header.key);
   };
   if (std::none_of(keys_.begin(), keys_.end(), suits)) {
-    return "the node has no " + shortened(header.algorithm, kClientBytesMax) + " key" +
+    return kNoSuchKey + shortened(header.algorithm, kClientBytesMax) + " key" +
            (header.key ? " with the id (kid) " + shortened(*header.key, kClientBytesMax) : "");
   }
   const auto signer =
       std::find_if(keys_.begin(), keys_.end(), [&](const Key& key) { return suits(key) && key.signature.fits(*jws); });
-  if (signer == keys_.end()) return "the token's signature does not fit the node's key";
+  if (signer == keys_.end()) return kWrongSignature;
   return check_claims(jws->payload, signer->hash, now_s);
 }
 

@@ -28,6 +28,9 @@ inline constexpr const char* kPostdated = "the token was revoked, because its ia
 inline constexpr const char* kUndated = "the token was revoked, because it has no iat: sign new tokens with one";
 inline constexpr const char* kKeyRemoved = "the key that signed the token is not in use any more";
 inline constexpr const char* kTokenRequired = "a token is required";
+/// Why a token is refused that none of the keys has signed. The second one is only the start of the reason.
+inline constexpr const char* kWrongSignature = "the token's signature does not fit the node's key";
+inline constexpr const char* kNoSuchKey = "the node has no ";
 /// Why a client has to try again later, or at another node.
 inline constexpr const char* kRevocationsUnknown = "starting: the node does not know yet which tokens were revoked";
 

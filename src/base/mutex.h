@@ -8,6 +8,8 @@
 //   ready_.wait(lock, [this]() REQUIRES(mutex_) { return size_ > 0; });
 #pragma once
 
+#include <pthread.h>
+
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -34,6 +36,14 @@ class INKMESH_THREAD_SAFETY(capability("mutex")) Mutex {
   }
   void unlock() RELEASE() {
     mutex_.unlock();
+  }
+  /// False: another thread has held it for that time. It reads the clock only if it has to wait.
+  bool try_lock_for(std::chrono::nanoseconds time) INKMESH_THREAD_SAFETY(try_acquire_capability(true)) {
+    if (mutex_.try_lock()) return true;
+    // std::timed_mutex would do this, but it cannot wait for a std::condition_variable.
+    const std::chrono::nanoseconds until = std::chrono::system_clock::now().time_since_epoch() + time;
+    const timespec deadline{until.count() / std::nano::den, until.count() % std::nano::den};
+    return pthread_mutex_timedlock(mutex_.native_handle(), &deadline) == 0;
   }
 
  private:

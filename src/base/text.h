@@ -53,4 +53,10 @@ inline std::string_view trim(std::string_view text) {
   return text.substr(from, text.find_last_not_of(" \t") - from + 1);
 }
 
+/// "0.7 s", rounded.
+inline std::string tenths_of_seconds(std::uint64_t ms) {
+  const std::uint64_t tenths = (ms + 50) / 100;
+  return std::to_string(tenths / 10) + '.' + std::to_string(tenths % 10) + " s";
+}
+
 }  // namespace inkmesh

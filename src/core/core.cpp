@@ -64,8 +64,29 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.extra_copies.start();
     parts.on(ListChanged{parts.settings, parts.settings.addresses, parts.settings.entries});
   }
-  parts.admit(event);
+  if (auto* const publish = std::get_if<Publish>(&event)) publish->arrived_us = now.wall_us;
+  if (!parts.shed(event)) parts.admit(event);
   parts.logs.flush_look_ups();
+}
+
+bool Core::Parts::shed(const Event& event) {
+  if (!disk.is_stalled() || !delayed.behind()) return false;
+  const auto refuse = [this](ConnId conn, std::optional<RequestId> id) {
+    turn.emit(SendError{conn, id, ErrorCode::unavailable, "the node's disk hangs; use another node", core::kAnswerMs});
+    return true;
+  };
+  return std::visit(Cases{
+                        [&](const Publish& one) { return refuse(one.conn, one.id); },
+                        [&](const Subscribe& one) { return refuse(one.conn, one.id); },
+                        [&](const Unsubscribe& one) { return refuse(one.conn, one.id); },
+                        [&](const PresenceRequest& one) { return refuse(one.conn, one.id); },
+                        [&](const DeleteChannel& one) { return refuse(one.conn, one.id); },
+                        [&](const Freeze& one) { return refuse(one.conn, std::nullopt); },
+                        [&](const HistoryRequest& one) { return refuse(one.conn, std::nullopt); },
+                        [&](const SignalSent& one) { return delayed.has_waiting(one.conn); },
+                        [](const auto&) { return false; },
+                    },
+                    event);
 }
 
 void Core::Parts::admit(Event& event) {
@@ -134,11 +155,17 @@ bool Core::has_peer_without(Capability capability) const {
 }
 
 bool Core::reading() const {
+  if (parts_->disk.is_stalled()) return false;
   return parts_->subscriptions.reading() || parts_->pull_server.reading() || parts_->delayed.clients_wait();
 }
 
 bool Core::behind() const {
-  return parts_->logs.behind() || parts_->in_flight.behind() || parts_->delayed.behind();
+  const bool waits_for_store = parts_->logs.behind() || parts_->delayed.behind();
+  return (waits_for_store && !parts_->disk.is_stalled()) || parts_->in_flight.behind();
+}
+
+bool Core::wants_test_write() const {
+  return parts_->disk.wants_test_write();
 }
 
 bool Core::has_backlog() const {
@@ -557,7 +584,7 @@ void Core::Parts::on(const LimitsChanged& event) {
 
 // ---- the clock ------------------------------------------------------------------------------------------------------
 
-void Core::Parts::on(const Tick&) {
+void Core::Parts::on(const Tick& event) {
   // With each Tick: while many channels are due, it asks for the next one at once.
   catch_up.tick();
   if (turn.ms() < tick_ms + core::kTickMs) return;
@@ -583,6 +610,7 @@ void Core::Parts::on(const Tick&) {
   const bool needed_resync = anti_entropy.needs_resync();
   anti_entropy.tick();
   lost_nodes.tick();
+  disk.tick(event.disk, admission.has_unfit_peer());
   admit_clients();
   // After anti-entropy: peers wait for the end of a resync.
   const bool news = anti_entropy.needs_resync() != needed_resync;
@@ -633,12 +661,14 @@ void Core::Parts::admit_clients() {
   health.excluded = excluded;
   if (publisher.store_is_full())
     health.faults.push_back({ProblemCode::store_full, "full: the disk has no space for new strokes"});
+  if (std::optional<Problem> fault = disk.fault()) health.faults.push_back(std::move(*fault));
   if (clocks.is_wrong()) health.faults.push_back({ProblemCode::clock_wrong, "clock: " + clocks.error()});
   health.faults.insert(health.faults.end(), impairments.begin(), impairments.end());
   if (const char* const waits = waits_for()) health.starting = waits;
   admission.tick(std::move(health));
-  // Clients draw until it is their turn to go.
-  publisher.exclude(excluded && !admission.has_clients() ? excluded->text : std::string());
+  // Clients draw until it is their turn to go. Writers over HTTP then learn at once that they must use another node.
+  const bool refuses = (excluded || disk.is_stalled()) && !admission.has_clients();
+  publisher.exclude(refuses ? admission.sent_away_for().front().text : std::string());
 }
 
 }  // namespace inkmesh

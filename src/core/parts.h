@@ -37,6 +37,8 @@ struct Core::Parts final : core::Router,
                            core::RetentionParts {
   Parts(const CoreSettings& given, const StoreAtStart& stored);
 
+  /// Refuses a client's request if too many wait for a hanging disk. Otherwise Core::behind() keeps that number bounded.
+  bool shed(const Event& event);
   /// Takes an event to its part, now or once its channel is known.
   void admit(Event& event) override;
   void take(Event& event, core::ChannelLog* log) override;

@@ -104,6 +104,8 @@ CoreStatus Core::Parts::status() {
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
   status.is_over_fill = publisher.store_is_full();
+  status.disk = disk.status();
+  status.ack_durations = acks.durations();
   if (membership.rivals().superseded()) status.superseded_by = membership.rivals().superseded_by();
   const ChannelLog& deletions_log = logs.at(kDeletionsChannel);
   for (const NodeIx node : cluster.contacts()) {
@@ -116,6 +118,7 @@ CoreStatus Core::Parts::status() {
     peer.state = core::Membership::name_of(membership.liveness(node).state);
     peer.epoch = known.epoch;
     peer.full = known.full;
+    peer.has_standin = standins.replaces(node);
     peer.needs_resync = membership.up(node) && known.needs_resync;
     peer.same_list = cluster.layout().has(node) ? membership.same_list(node) : membership.has_next_list(node);
     peer.duplicate = membership.rivals().duplicate(node);

@@ -71,6 +71,7 @@ class EffectVisitor {
   }
   void operator()(SendError& error) {
     if (is_http_answer(error)) return sink_.answer_http(std::move(error));
+    sink_.count_refusal(error.code);
     Outgoing& frames = answer(error);
     if (server::is_clients_mistake(error.code)) ++frames.mistakes;
   }

@@ -27,6 +27,8 @@ class EffectSink {
   virtual void answer_http(HttpAnswer&& answer) = 0;
   /// Closes the connection once it has sent all earlier frames.
   virtual void close_client(ConnId conn, const std::string& reason) = 0;
+  /// A client of a WebSocket or an event stream gets that error.
+  virtual void count_refusal(ErrorCode code) = 0;
   virtual void take_clients(const TakeClients& take) = 0;
   virtual void revoke_tokens(const Revocation& revocation) = 0;
   virtual void submit(StoreRequest&& request) = 0;

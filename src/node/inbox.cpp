@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/clock.h"
+
 namespace inkmesh::node {
 namespace {
 
@@ -13,6 +15,9 @@ namespace {
 constexpr Mailbox<Mail>::Bounds kReadyBelow{500, std::size_t{1} << 20};
 /// With more waiting, the server serves clients in fair order.
 constexpr Mailbox<Mail>::Bounds kIdleBelow{32, std::size_t{64} << 10};
+
+/// The loop turns at least with each tick of the core.
+constexpr MonotonicMs kLoopStuckMs = 10'000;
 
 }  // namespace
 
@@ -26,6 +31,10 @@ server::ServerSink Inbox::sink(Woken woken) {
   };
   sink.idle = [takes] { return takes(kIdleBelow); };
   sink.ready = [takes] { return takes(kReadyBelow); };
+  sink.alive = [this] {
+    const MonotonicMs turned_ms = turned_ms_.load(std::memory_order_relaxed);
+    return turned_ms == 0 || monotonic_ms() < turned_ms + kLoopStuckMs;
+  };
   sink.written = [this, woken](std::vector<SendCredit>&& written) { mail_.push(std::move(written), woken); };
   sink.request = [this, woken](server::Allowed<Event>&& request) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();

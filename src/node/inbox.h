@@ -55,6 +55,11 @@ class Inbox {
     paused_.store(paused, std::memory_order_relaxed);
   }
 
+  /// The loop calls it with each turn. See ServerSink::alive.
+  void note_turn(MonotonicMs now_ms) {
+    turned_ms_.store(now_ms, std::memory_order_relaxed);
+  }
+
   /// Moves all waiting items into an empty list. Only the loop calls these.
   void take_answers(std::vector<Event>& answers) {
     answers_.take(answers);
@@ -77,6 +82,7 @@ class Inbox {
   Mailbox<Event> answers_;
   std::atomic<std::uint64_t> refused_{0};
   std::atomic<bool> paused_{false};
+  std::atomic<MonotonicMs> turned_ms_{0};  ///< 0: the loop has not begun
 };
 
 }  // namespace inkmesh::node

@@ -42,9 +42,9 @@ constexpr MonotonicMs kStopCheckMs = 5;
 constexpr MonotonicMs kBacklogCheckMs = 2;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
+constexpr MonotonicMs kCheckTokensMs = 1'000;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
-constexpr std::uint64_t kLargestNamed = 3;
 constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
 
 Now read_clocks() {
@@ -142,10 +142,8 @@ void Loop::turn() {
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
-  if (now_.monotonic_ms >= parts_.core.next_wakeup()) {
-    step(Tick{});
-    parts_.server.set_hashes_names(!parts_.core.has_peer_without(Capability::hashed_names));
-  }
+  if (now_.monotonic_ms >= tokens_checked_ms_ + kCheckTokensMs) check_tokens();
+  if (now_.monotonic_ms >= parts_.core.next_wakeup()) tick_core();
 
   parts_.core.end_turn(now_, effects_);
   audience_max_ = 0;
@@ -158,6 +156,15 @@ void Loop::turn() {
     parts_.server.set_backlog(has);
   end_services_turn();
   count_turn(began_us);
+}
+
+/// The watchdog asks only whether the loop turns. A restart would not help a hanging disk, and would hide it from the status.
+void Loop::tick_core() {
+  step(Tick{parts_.store_threads.progress()});
+  if (parts_.core.wants_test_write()) parts_.store_threads.test_write();
+  parts_.server.set_hashes_names(!parts_.core.has_peer_without(Capability::hashed_names));
+  parts_.inbox.note_turn(now_.monotonic_ms);
+  watchdog_.feed(now_.monotonic_ms);
 }
 
 void Loop::run_services() {
@@ -175,7 +182,7 @@ void Loop::count_turn(std::uint64_t began_us) {
   const std::uint64_t took_us = ended_us - began_us;
   turn_us_ = took_us;
   ++stats_.turns;
-  stats_.busy_us_total += took_us;
+  stats_.turn_durations.add(took_us);
   stats_.turn_us_max = std::max(stats_.turn_us_max, took_us);
   measure_load(ended_us);
 }
@@ -185,11 +192,11 @@ void Loop::count_turn(std::uint64_t began_us) {
 void Loop::measure_load(std::uint64_t now_us) {
   const std::uint64_t passed_us = now_us - load_measured_us_;
   if (passed_us < kMeasureLoadUs) return;
-  const std::uint64_t busy_us = stats_.busy_us_total - busy_us_then_;
+  const std::uint64_t busy_us = stats_.turn_durations.sum_us - busy_us_then_;
   stats_.load =
       std::min(1.0, std::max(static_cast<double>(busy_us) / static_cast<double>(passed_us), pace_.processors_busy()));
   load_measured_us_ += passed_us;
-  busy_us_then_ = stats_.busy_us_total;
+  busy_us_then_ = stats_.turn_durations.sum_us;
 }
 
 std::int64_t Loop::wait_ms(MonotonicMs now) const {
@@ -243,6 +250,12 @@ void Loop::check_certificate() {
   }
   if (std::exchange(certificate_impairment_, code) == code) return;
   step(std::move(impaired));
+}
+
+void Loop::check_tokens() {
+  tokens_checked_ms_ = now_.monotonic_ms;
+  const std::string line = token_watch_.update(parts_.server.refusals().tokens(), now_.monotonic_ms);
+  if (!line.empty()) log(Severity::warning, "this node " + line);
 }
 
 void Loop::log_warnings() {
@@ -424,13 +437,14 @@ bool Loop::stopped() const {
          parts_.core.status().pending_acks == 0;
 }
 
+/// It reads nothing from the disk, because the status matters most when that hangs.
 Snapshot Loop::snapshot() {
   Snapshot now;
   now.core = parts_.core.status();
   now.server = parts_.server.stats();
   now.mesh = parts_.mesh.stats();
   now.store_threads = parts_.store_threads.stats();
-  now.store = parts_.store.usage();
+  now.store = parts_.store.last_usage();
   now.verify = parts_.store_threads.verify_progress();
   now.loop = stats_;
   now.loop.waiting = parts_.inbox.waiting() + answers_.size() + mail_.size();
@@ -445,10 +459,8 @@ Snapshot Loop::snapshot() {
   for (const auto& service : services_)
     service->report(now);
   watch_disk(now);
-  if (store_fills(now)) {
-    const SizesWanted wanted{SizesWanted::Kind::largest, {false, {}, {}, kLargestNamed}};
-    now.largest = parts_.store.sizes(wanted).value_or(SizePage()).names.entries;
-  }
+  if (store_fills(now)) now.largest = parts_.store_threads.largest_drawings();
+  now.refused_tokens = token_watch_.describe(now.server.tokens);
   return now;
 }
 
@@ -471,6 +483,10 @@ void Loop::answer_http(HttpAnswer&& of_core) {
 
 void Loop::close_client(ConnId conn, const std::string& reason) {
   parts_.server.close(conn, kCloseServiceRestart, reason);
+}
+
+void Loop::count_refusal(ErrorCode code) {
+  parts_.server.refusals().count_message(code);
 }
 
 void Loop::take_clients(const TakeClients& take) {

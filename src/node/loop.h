@@ -17,8 +17,10 @@
 #include "base/pace.h"
 #include "node/effects.h"
 #include "node/http/signal_rates.h"
+#include "node/process/service_manager.h"
 #include "node/service.h"
 #include "node/status/disk_watch.h"
+#include "node/status/token_watch.h"
 
 namespace inkmesh::node {
 
@@ -74,12 +76,14 @@ class Loop final : private EffectSink, private Host {
   void take_from_peers();
   void serve_waiting_clients(std::uint64_t until_us);
   void run_services();
+  void tick_core();
   void end_services_turn();
   void count_turn(std::uint64_t began_us);
   void measure_load(std::uint64_t now_us);
   void check_memory();
   void check_health();
   void check_certificate();
+  void check_tokens();
   void log_warnings();
   template <typename Item, typename Handle>
   static void take(Batch<Item>& batch, std::uint64_t until_us, Handle&& handle);
@@ -112,6 +116,7 @@ class Loop final : private EffectSink, private Host {
   void send_to_clients(std::vector<server::Outgoing>&& frames) override;
   void answer_http(HttpAnswer&& of_core) override;
   void close_client(ConnId conn, const std::string& reason) override;
+  void count_refusal(ErrorCode code) override;
   void take_clients(const TakeClients& take) override;
   void revoke_tokens(const Revocation& revocation) override;
   void submit(StoreRequest&& request) override;
@@ -136,7 +141,7 @@ class Loop final : private EffectSink, private Host {
   MonotonicMs stop_by_ms_ = 0;
   LoopStats stats_;
   std::uint64_t load_measured_us_ = 0;
-  std::uint64_t busy_us_then_ = 0;  ///< stats_.busy_us_total when the load was measured
+  std::uint64_t busy_us_then_ = 0;  ///< stats_.turn_durations.sum_us when the load was measured
   MonotonicMs memory_checked_ms_ = 0;
   bool memory_nearly_full_ = false;
   bool store_has_backlog_ = false;  ///< as the core knows it
@@ -148,6 +153,9 @@ class Loop final : private EffectSink, private Host {
   mutable Mutex list_mutex_;
   std::vector<NodeId> nodes_in_force_ GUARDED_BY(list_mutex_);
   DiskWatch disk_watch_{parts_.store.meta()};
+  TokenWatch token_watch_;
+  MonotonicMs tokens_checked_ms_ = 0;
+  Watchdog watchdog_;
   Services services_;
   SignalRates signal_rates_;
 };

@@ -37,6 +37,7 @@
 #include "node/process/process.h"
 #include "node/process/process_signals.h"
 #include "node/process/service_manager.h"
+#include "node/process/stop_deadline.h"
 #include "node/process/version.h"
 #include "node/start_state.h"
 #include "node/status/problems.h"
@@ -49,6 +50,8 @@ namespace inkmesh::node {
 namespace {
 
 constexpr std::uint32_t kGoodbyeMs = 2'000;
+/// A stop does not wait for a hanging disk that has kept an operation for so long.
+constexpr std::uint64_t kHungMs = 2'000;
 /// The range of `retry_ms` in goaway: when clients that know no other node reconnect.
 constexpr std::uint32_t kRetryMinMs = 100;
 constexpr std::uint32_t kRetryMaxMs = 500;
@@ -370,6 +373,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   if (wiring.check_files != nullptr) wiring.check_files(file);
 
   const std::string path = path_of(file.storage.path, self);
+  const std::string absolute_path = std::filesystem::absolute(path).lexically_normal().string();
+  StopDeadline stop_deadline;
   const store::OpenedStore opened = open_store({path, file.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
   const StoreAtStart stored = store->at_start();
@@ -397,6 +402,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
 
   CoreSettings settings = core_settings(config, self);
   settings.meta = store->meta();
+  settings.store_path = absolute_path;
   settings.state = std::move(start.state);
   const Epoch epoch = settings.epoch;
   Core core(std::move(settings), stored);
@@ -436,10 +442,10 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   } else {
     warn_if_open(config);
   }
+  tell_service_manager("READY=1");  // before the loop starts the watchdog
   // After the reload, so that the core knows the file's list from its first tick on.
   std::thread loop_thread([&loop] { run_loop(loop); });
   tell_ready(options.ready_fd);
-  tell_service_manager("READY=1");
 
   const int signal = wait_for_stop(signals, std::move(running), inbox);
   log(Severity::info, "node is stopping", {{"signal", signal == SIGINT ? "SIGINT" : "SIGTERM"}});
@@ -449,6 +455,9 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   server.stop(kGoodbyeMs, retry_ms());
   inbox.put(StopLoop{});
   loop_thread.join();
+  const DiskStatus disk = core.status().disk;
+  stop_deadline.start(absolute_path, disk.state == DiskStatus::State::hanging && disk.waited_ms >= kHungMs,
+                      kExitHalted);
 }
 
 }  // namespace

@@ -82,7 +82,8 @@ Route route_for_options(const Routes& routes, const Route& asked) {
   return route;
 }
 
-HttpResponse healthy() {
+HttpResponse health(bool is_alive) {
+  if (!is_alive) return http_error(503, "the node's main loop is stuck: restart the node");
   HttpResponse answer;
   answer.body = "{\"ok\":true}";
   return answer;
@@ -215,7 +216,8 @@ std::optional<HttpResponse> Admission::answer_by_route(const Route& route, HttpR
   if (!route.takes(asked.method)) return wrong_method(shard_.shared().settings.routes, route);
   if (auto refusal = refusal_of_query(route, asked.target)) return refusal;
   if (page != nullptr) return *page;
-  return route.is_answered_by(ServerAnswer::welcome) ? shard_.events_protocol().welcome(asked) : healthy();
+  if (route.is_answered_by(ServerAnswer::welcome)) return shard_.events_protocol().welcome(asked);
+  return health(shard_.shared().sink.alive());
 }
 
 /// Notes the rights of the request. Returns the refusal of its token.
@@ -234,6 +236,7 @@ std::optional<HttpResponse> Admission::check_token(const Route& route, HttpReque
     token.reset();
   }
   auto access = access::access_with(tokens, token, wall_s());
+  if (needs_valid_one) shard_.refusals().count_token(tokens, token, access);
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
     asked.access.is_unknown_page = shard_.is_unknown_page(request_.get_header("Origin"));

@@ -51,6 +51,7 @@ ClientProtocol::ClientProtocol(const Endpoint& endpoint, const ServerSettings& s
       sink_(sink),
       node_(settings.node),
       hashes_names_(settings.hashes_names),
+      refusals_(settings.refusals),
       random_(random_seed()) {
   apply(settings);
 }
@@ -70,7 +71,7 @@ Rate ClientProtocol::publish_rate(const ClientState& client) const {
 // ---- names and tokens -----------------------------------------------------------------------------------------------
 
 std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientHello&& hello) {
-  auto access = access_with(client, hello.token);
+  auto access = counted_access_with(client, hello.token);
   if (const auto* reason = std::get_if<std::string>(&access)) return token_refusal(*reason);
   auto refused = identify(client, std::move(std::get<access::Access>(access)), std::move(hello));
   if (!refused) report_opened(client);
@@ -114,7 +115,7 @@ std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::s
   const auto refuse = [](const std::string& reason) { return refusal(ErrorCode::unauthorized, reason); };
   if (!client.opened) return refuse("the first token comes with hello");
   if (tokens_ == nullptr) return refuse("this cluster has no auth: it needs no tokens");
-  auto access = access::access_with(tokens_.get(), token, wall_s());
+  auto access = counted_access_with(client, token);
   if (const auto* reason = std::get_if<std::string>(&access)) return token_refusal(*reason);
   auto& renewed = std::get<access::Access>(access);
   if (renewed.user_id() != client.access.user_id()) {
@@ -133,6 +134,13 @@ std::variant<access::Access, std::string> ClientProtocol::access_with(const Clie
   // A proxy may add a token of its own to the handshakes of anonymous clients.
   const bool is_foreign = !tokens_->anonymous()->none() && !tokens_->has_signed(client.bearer);
   return access::access_with(tokens_.get(), is_foreign ? std::nullopt : std::optional(client.bearer), wall_s());
+}
+
+std::variant<access::Access, std::string> ClientProtocol::counted_access_with(
+    const ClientState& client, const std::optional<std::string>& token) const {
+  auto access = access_with(client, token);
+  refusals_->count_token(tokens_.get(), token || client.bearer.empty() ? token : client.bearer, access);
+  return access;
 }
 
 const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {

@@ -63,6 +63,7 @@ struct Reply {
   std::uint32_t pause_ms = 0;  ///< the client is not read for so long: it has sent more than its rate allows
   std::uint32_t close_delay_ms =
       0;  ///< the connection first stays in use for so long, because the client would reconnect at once
+  std::optional<ErrorCode> refusal = {};  ///< for the metrics, if the connection stays open
 };
 
 /// A message over the size limit.
@@ -141,6 +142,9 @@ class ClientProtocol {
   /// The rights that this token gives, or the reason why it gives none. Without a token, ClientState::bearer counts.
   std::variant<access::Access, std::string> access_with(const ClientState& client,
                                                         const std::optional<std::string>& token) const;
+  /// The same for a token that the client has just sent or left out. The metrics count it.
+  std::variant<access::Access, std::string> counted_access_with(const ClientState& client,
+                                                                const std::optional<std::string>& token) const;
   /// Null: the cluster has no `auth`.
   const access::TokenChecker* tokens() const {
     return tokens_.get();
@@ -192,6 +196,7 @@ class ClientProtocol {
   const ServerSink& sink_;
   const NodeId node_;
   const std::shared_ptr<const std::atomic<bool>> hashes_names_;
+  const std::shared_ptr<RefusalCounter> refusals_;
   LimitSettings limits_;
   FrameLimits frame_limits_;
   Rate signal_rate_;

@@ -176,6 +176,7 @@ void HttpSession::upgrade() {
   ClientProtocol* const protocol = connection_.is_admin() ? nullptr : shard().protocol_of(reader_.route());
   const auto refusal = Admission(connection_, reader_).admit_websocket(protocol);
   if (!refusal) return WebSocketSession::accept(connection_, *protocol, reader_);
+  shard().refusals().count(RefusedAs::upgrade, refusal->status);
   keep_ = false;
   set_phase(Phase::answering);
   send_answer(std::make_shared<const std::string>(head_of(*refusal, false) + refusal->body));
@@ -260,6 +261,7 @@ void HttpSession::respond(HttpResponse&& response) {
   // The part of a refused body that has arrived is not counted while the socket lingers, so it must be freed.
   reader_.take_body();
   hold_answer(response);
+  if (!reader_.route().has(kProbe)) shard().refusals().count(RefusedAs::http, response.status);
   set_phase(Phase::answering);
   connection_.guarded([&] {
     if (!connection_.is_admin() && is_mistyped(request, response.status))

@@ -12,7 +12,9 @@ namespace inkmesh::server {
 namespace {
 
 Reply answer(const SendError& error) {
-  return Reply{wire::encode(error), is_clients_mistake(error.code)};
+  Reply reply{wire::encode(error), is_clients_mistake(error.code)};
+  reply.refusal = error.code;
+  return reply;
 }
 
 /// The answer to a client that may not go on. Without a valid token its connection ends.
@@ -67,7 +69,10 @@ class JsonProtocol : public ClientProtocol {
   /// Signals have no answers.
   Reply handle(ClientState& client, SignalSent&& signal, MonotonicMs now_ms) {
     const auto refused = pass_on(client, std::move(signal), now_ms);
-    return refused && !client.opened ? answer_refused(*refused) : Reply{};
+    if (refused && !client.opened) return answer_refused(*refused);
+    Reply silence;
+    if (refused) silence.refusal = refused->code;
+    return silence;
   }
 
   /// All other requests for the node.

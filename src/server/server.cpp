@@ -278,6 +278,7 @@ void Server::note_credentials(const ServerPolicy& policy) {
   const access::Validity validity = access::validity_of(policy.tls.get());
   shared_->certificate_begin_s = validity.begin_s;
   shared_->certificate_end_s = validity.end_s;
+  refusals().note_keys(policy.tokens, wall_s());
   const MutexLock lock(tokens_mutex_);
   tokens_ = policy.tokens;
 }
@@ -401,9 +402,15 @@ ServerStats Server::stats() const {
   }
   sum.certificate_begin_s = shared_->certificate_begin_s;
   sum.certificate_end_s = shared_->certificate_end_s;
+  sum.refusals = refusals().requests();
+  sum.tokens = refusals().tokens();
   const MutexLock lock(tokens_mutex_);
   if (tokens_ != nullptr) sum.token_keys = tokens_->fingerprints();
   return sum;
+}
+
+RefusalCounter& Server::refusals() const {
+  return *shared_->settings.refusals;
 }
 
 std::uint16_t Server::port() const {

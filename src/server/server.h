@@ -22,6 +22,7 @@
 #include "server/client_requests.h"
 #include "server/http_messages.h"
 #include "server/outgoing.h"
+#include "server/refusal_counter.h"
 #include "server/routes.h"
 #include "server/server_stats.h"
 
@@ -84,6 +85,7 @@ struct ServerSettings : ServerPolicy {
   std::uint32_t compression_wait_ms = 20;
   /// See Server::set_hashes_names().
   std::shared_ptr<std::atomic<bool>> hashes_names = std::make_shared<std::atomic<bool>>(true);
+  std::shared_ptr<RefusalCounter> refusals = std::make_shared<RefusalCounter>();
 };
 
 /// News of a client's connection.
@@ -102,6 +104,8 @@ struct ServerSink {
   std::function<bool()> idle;
   /// True while the node takes requests at once. Otherwise the server's threads wait before they serve the next client.
   std::function<bool()> ready;
+  /// False if the node's loop has stopped turning, which /healthz then says.
+  std::function<bool()> alive = [] { return true; };
   /// A request for the core. False: the node is too busy. Then the server answers `unavailable` with a retry_ms, and drops a
   /// signal.
   std::function<bool(Allowed<Event>&&)> request;
@@ -197,6 +201,8 @@ class Server {
   void stop(std::uint32_t grace_ms, std::uint32_t retry_ms);
 
   ServerStats stats() const;
+  /// The node adds the errors with which it answers messages.
+  RefusalCounter& refusals() const;
 
   /// The port that it listens on.
   std::uint16_t port() const;

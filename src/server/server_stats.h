@@ -6,6 +6,7 @@
 #include <string>
 
 #include "access/key_fingerprints.h"
+#include "server/refusal_counts.h"
 
 // clang-format off
 
@@ -36,6 +37,8 @@ struct ServerStats {
   std::int64_t certificate_begin_s = 0;
   std::int64_t certificate_end_s = 0;
   std::map<std::string, access::KeyFingerprints> token_keys;  ///< in use, by their id in `auth.keys`
+  RequestRefusals refusals = {};
+  TokenCounts tokens;
 };
 
 }  // namespace inkmesh::server

@@ -144,6 +144,9 @@ class Shard {
   ServerShared& shared() const {
     return shared_;
   }
+  RefusalCounter& refusals() const {
+    return *shared_.settings.refusals;
+  }
   asio::io_context& io() const {
     return io_;
   }

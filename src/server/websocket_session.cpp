@@ -211,6 +211,7 @@ void WebSocketSession::handle(std::string_view message) {
 
 void WebSocketSession::act_on(Reply&& reply) {
   if (!reply.message.empty()) send_message(reply.message);
+  if (reply.refusal && reply.close_code == 0) shard().refusals().count_message(*reply.refusal);
   if (reply.mistake) count_mistakes(1);
   if (reply.abuse != nullptr) close_for_abuse(reply.abuse);
   if (reply.close_code != 0 && reply.close_delay_ms == 0) {
@@ -377,6 +378,7 @@ void WebSocketSession::stop_if_read() {
 void WebSocketSession::close(std::uint16_t code, std::string reason) {
   planned_close_ = nullptr;
   if (!is_closing()) connection().linger_for_upload();
+  if (is_open() && !is_closing()) shard().refusals().count_close(code);
   ClientSession::close(code, std::move(reason));
 }
 

@@ -24,6 +24,24 @@ constexpr std::chrono::seconds kFillCheckInterval{1};
 /// For this long a node may confirm strokes to files that were deleted or replaced.
 constexpr std::chrono::milliseconds kFileCheckInterval{500};
 
+constexpr std::uint64_t kLargestNamed = 3;
+
+/// Makes a counter of DiskProgress odd for its lifetime.
+class DiskOperation {
+ public:
+  explicit DiskOperation(std::atomic<std::uint64_t>& progress) : progress_(progress) {
+    ++progress_;
+  }
+  ~DiskOperation() {
+    ++progress_;
+  }
+  DiskOperation(const DiskOperation&) = delete;
+  DiskOperation& operator=(const DiskOperation&) = delete;
+
+ private:
+  std::atomic<std::uint64_t>& progress_;
+};
+
 std::size_t bytes_of(const Append& append) {
   std::size_t bytes = 0;
   for (const Append::Item& item : append.items)
@@ -159,6 +177,23 @@ StoreThreadStats StoreThreads::stats() const {
   return stats;
 }
 
+DiskProgress StoreThreads::progress() const {
+  return {write_progress_, {reads_.progress, look_ups_.progress, fill_progress_}, watch_progress_};
+}
+
+void StoreThreads::test_write() {
+  {
+    const MutexLock lock(write_mutex_);
+    is_test_wanted_ = true;
+  }
+  writer_.wake();
+}
+
+std::vector<DrawingEntry> StoreThreads::largest_drawings() const {
+  const MutexLock lock(stats_mutex_);
+  return largest_;
+}
+
 // ---- the writer -----------------------------------------------------------------------------------------------------
 
 void StoreThreads::write_loop() {
@@ -168,6 +203,7 @@ void StoreThreads::write_loop() {
     while (fatal_error_.empty() && next_group(group)) {
       if (group.empty()) {
         write_meta();
+        run_test_write();
       } else {
         commit(group);
       }
@@ -181,15 +217,15 @@ void StoreThreads::write_loop() {
   if (!fatal_error_.empty()) fatal_(fatal_error_);
 }
 
-/// Waits for the writes of the next commit. The group is empty when only the fill is to be checked. Returns false at
-/// the end.
+/// Waits for the writes of the next commit. The group is empty when only the fill is to be checked or the disk to be tested.
+/// Returns false at the end.
 bool StoreThreads::next_group(std::vector<Write>& group) {
   group.clear();
   MutexLock lock(write_mutex_);
   const bool checks_fill = fill_.drawing_bytes_max != 0 || !unwritten_meta_.empty();
   const Clock::time_point check_at = checks_fill ? Clock::now() + kFillCheckInterval : Clock::time_point::max();
   for (auto now = Clock::now(); now < group_due() && !writer_.stopping() && read_error_.empty(); now = Clock::now()) {
-    if (now >= check_at) return true;
+    if (now >= check_at || is_test_wanted_) return true;
     writer_wakes_at_ = std::min(schedule_.wake_at(now), check_at);
     writer_.wait(lock, writer_wakes_at_);
     writer_wakes_at_ = Clock::time_point::min();
@@ -279,6 +315,7 @@ bool StoreThreads::has_failed(const Append& append) const {
 }
 
 WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteOutcome()>& write) {
+  const DiskOperation operation(write_progress_);
   const auto began = Clock::now();
   WriteOutcome outcome = write();
   const auto now = Clock::now();
@@ -286,13 +323,14 @@ WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteO
   {
     const MutexLock lock(write_mutex_);
     schedule_.on_committed(began, now);
+    is_test_wanted_ = false;
   }
   if (outcome.result == WriteResult::fatal) fatal_error_ = outcome.detail;
   if (outcome.result != WriteResult::ok) return outcome;
   const MutexLock lock(stats_mutex_);
   ++stats_.commits;
   stats_.strokes += strokes;
-  stats_.commit_us_total += us;
+  stats_.commit_durations.add(us);
   stats_.commit_us_max = std::max(stats_.commit_us_max, us);
   return outcome;
 }
@@ -306,7 +344,17 @@ void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome 
   }
 }
 
+void StoreThreads::run_test_write() {
+  {
+    const MutexLock lock(write_mutex_);
+    if (!std::exchange(is_test_wanted_, false)) return;
+  }
+  const DiskOperation operation(write_progress_);
+  if (WriteOutcome outcome = store_.test_write(); outcome.result == WriteResult::fatal) fatal_error_ = outcome.detail;
+}
+
 void StoreThreads::check_fill() {
+  const DiskOperation operation(fill_progress_);
   const StoreFill fill = fill_of(store_.usage(), fill_);
   if (fill == fill_) return;
   fill_ = fill;
@@ -321,12 +369,24 @@ void StoreThreads::watch_files() {
   };
   try {
     while (pause()) {
+      const DiskOperation operation(watch_progress_);
       store_.check_files();
       write_deferred_meta();
+      measure();
     }
   } catch (const std::exception& error) {
     end_by_reader(error.what());
   }
+}
+
+/// For largest_drawings() and DiskStore::last_usage().
+void StoreThreads::measure() {
+  const std::uint64_t used_bytes = store_.usage().used_bytes;
+  if (std::exchange(measured_bytes_, used_bytes) == used_bytes) return;
+  const SizesWanted wanted{SizesWanted::Kind::largest, {false, {}, {}, kLargestNamed}};
+  std::vector<DrawingEntry> largest = store_.sizes(wanted).value_or(SizePage()).names.entries;
+  const MutexLock lock(stats_mutex_);
+  largest_ = std::move(largest);
 }
 
 /// Any thread. A full store gets the entries at a later call.
@@ -340,7 +400,10 @@ void StoreThreads::write_deferred_meta() {
 void StoreThreads::answer_loop(Queue& queue) {
   try {
     while (const auto query = next_query(queue)) {
+      const DiskOperation operation(queue.progress);
       Event answer = look_up(*query);
+      // Before the answer, so that last_usage() has its result by then.
+      if (&queue == &compactions_) store_.usage();
       if (!std::holds_alternative<AskIndex>(*query)) {
         const MutexLock lock(stats_mutex_);
         ++stats_.reads;

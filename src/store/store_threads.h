@@ -1,8 +1,9 @@
 // The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), one that watches the files and
 // stores the MetaEntries that may wait, and two for the index: one answers what clients wait for, the other one all else.
-// Writes that arrive during a commit share the next one.
+// Writes that arrive during a commit share the next one. No public function waits for the disk.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,7 @@
 #include "base/mutex.h"
 #include "base/worker.h"
 #include "inkmesh/config.h"
+#include "inkmesh/duration_histogram.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "model/withholding_reader.h"
@@ -36,7 +38,7 @@ struct StoreThreadStats {
   MetaCounts meta;
   std::uint64_t commits = 0;
   std::uint64_t strokes = 0;
-  std::uint64_t commit_us_total = 0;
+  DurationHistogram commit_durations;
   std::uint64_t commit_us_max = 0;
   std::uint64_t reads = 0;
   std::uint64_t queue_now = 0;  ///< requests that wait for a thread
@@ -78,6 +80,11 @@ class StoreThreads {
   }
 
   StoreThreadStats stats() const;
+  DiskProgress progress() const;
+  /// See DiskStore::test_write(). A commit that comes first takes its place.
+  void test_write();
+  /// A few of them, as of the last half second.
+  std::vector<DrawingEntry> largest_drawings() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -88,6 +95,7 @@ class StoreThreads {
 
     mutable Mutex mutex;
     std::deque<Query> queries GUARDED_BY(mutex);
+    std::atomic<std::uint64_t> progress{0};  ///< see DiskProgress
     Worker worker;
   };
 
@@ -119,8 +127,10 @@ class StoreThreads {
   WriteOutcome timed(std::size_t strokes, const std::function<WriteOutcome()>& write);
   void answer_write(Ticket ticket, WriteResult result, WriteOutcome news, bool more_follow = false);
   void check_fill();
+  void run_test_write();
 
   void watch_files();
+  void measure();
   void write_deferred_meta();
 
   // The threads with a Queue.
@@ -142,9 +152,17 @@ class StoreThreads {
   /// When the writer wakes by itself; the earliest time while it is awake.
   Clock::time_point writer_wakes_at_ GUARDED_BY(write_mutex_) = Clock::time_point::min();
   std::string read_error_ GUARDED_BY(write_mutex_);  ///< not empty: a thread that reads has ended
+  bool is_test_wanted_ GUARDED_BY(write_mutex_) = false;
 
   mutable Mutex stats_mutex_;
   StoreThreadStats stats_ GUARDED_BY(stats_mutex_);
+  std::vector<DrawingEntry> largest_ GUARDED_BY(stats_mutex_);
+  std::uint64_t measured_bytes_ = 0;  ///< StoreUsage::used_bytes as of largest_; the watcher's thread only
+
+  // See DiskProgress.
+  std::atomic<std::uint64_t> write_progress_{0};
+  std::atomic<std::uint64_t> fill_progress_{0};
+  std::atomic<std::uint64_t> watch_progress_{0};
 
   /// The reader's thread only.
   core::WithholdingReader withholding_{[this](const Read& read) { return store_.read(read); }};

@@ -155,7 +155,7 @@ void Verifier::begin_pass(bool asked) {
   progress_.asked = asked;
   progress_.began_us = wall_us();
   progress_.checked_bytes = 0;
-  progress_.all_bytes = store_.usage().used_bytes;
+  progress_.all_bytes = store_.last_usage().used_bytes;
   progress_.damaged = 0;
 }
 

@@ -189,8 +189,13 @@ TEST_F(RunNode, TellsTheServiceManagerThatItIsReadyAndThatItStops) {
   unsetenv("NOTIFY_SOCKET");
   ASSERT_TRUE(started);
   EXPECT_EQ(message(), "READY=1");
+  const std::string fed = "WATCHDOG_USEC=30000000\nWATCHDOG=1";
+  EXPECT_EQ(message(), fed);
   kill(pid_, SIGTERM);
-  EXPECT_EQ(message(), "STOPPING=1");
+  std::string next = message();
+  while (next == fed)
+    next = message();
+  EXPECT_EQ(next, "STOPPING=1");
   EXPECT_EQ(end(), kExitStopped);
   close(manager);
 }

@@ -135,9 +135,10 @@ def settings_page() -> str:
 METRICS_SOURCE = 'src/node/status/metrics.cpp'
 METRIC_TABLES = {'INKMESH_CORE_METRICS': 'include/inkmesh/core_status.h', 'INKMESH_SERVER_METRICS': 'src/server/server_stats.h'}
 # The title for each function of metrics.cpp whose name does not give a good one.
-METRIC_TITLES = {'add_mesh': 'Links between nodes', 'add_documents': 'Yjs documents', 'add_backup': 'Backups', 'metrics_text': 'Revocations'}
+METRIC_TITLES = {'add_mesh': 'Links between nodes', 'add_documents': 'Yjs documents', 'add_backup': 'Backups', 'add_disk_state': 'Disk',
+                 'metrics_text': 'Revocations'}
 TEXT = r'((?:"(?:[^"\\]|\\.)*"\s*)+)'  # adjacent string literals
-METRIC_CALL = re.compile(rf'(text\.)?\b(gauge|counter|family|each_peer|add)\(\s*"(\w+)",\s*(?:"(gauge|counter)",\s*)?{TEXT}')
+METRIC_CALL = re.compile(rf'(text\.)?\b(gauge|counter|histogram|family|each_peer|add)\(\s*"(\w+)",\s*(?:"(gauge|counter)",\s*)?{TEXT}')
 
 
 class Metric(NamedTuple):

@@ -37,6 +37,7 @@ struct Noted : EffectSink {
   void close_client(ConnId conn, const std::string& reason) override {
     order.emplace_back("close " + std::to_string(conn) + " " + reason);
   }
+  void count_refusal(ErrorCode /*code*/) override {}
   void take_clients(const TakeClients& take) override {
     order.emplace_back(take.takes ? "accept clients" : "accept no clients: " + take.reason);
   }

@@ -280,7 +280,7 @@ TEST(StoreThreads, AThousandWaitingAppendsShareACommit) {
     EXPECT_EQ(stats.commits, 2U);
     EXPECT_EQ(stats.strokes, 1'001U);
     EXPECT_EQ(stats.queue_now, 0U);
-    EXPECT_GE(stats.commit_us_total, stats.commit_us_max);
+    EXPECT_GE(stats.commit_durations.sum_us, stats.commit_us_max);
   }
   EXPECT_THAT(store.groups(), ElementsAre(1, 1'000));
 }

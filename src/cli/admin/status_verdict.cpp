@@ -110,9 +110,19 @@ class Judge {
     const bool is_absent = problem.code == ProblemCode::peer_down || problem.code == ProblemCode::peer_not_reached;
     if (is_absent && statuses_.count(problem.peer) != 0) {
       unreached_[problem.peer].push_back(observer);
-    } else {
+    } else if (problem.code != ProblemCode::standins_in_use || !has_bad_disk(problem.peer)) {
       add_once(verdict_.problems, std::move(problem.text));
     }
+  }
+
+  /// That node's own problem explains what its peers see, and says what to do.
+  bool has_bad_disk(const std::string& id) const {
+    const auto status = statuses_.find(id);
+    if (status == statuses_.end()) return false;
+    const std::vector<ReportedProblem> problems = status->second->problems();
+    return std::any_of(problems.begin(), problems.end(), [](const ReportedProblem& problem) {
+      return problem.code == ProblemCode::disk_hangs || problem.code == ProblemCode::disk_slow;
+    });
   }
 
   void add_note(ReportedProblem note) {
@@ -170,7 +180,7 @@ class Judge {
       return "The comparison of stores with " + id + " is not finished, so histories may be incomplete. This ends by " +
              "itself if " + id + " can connect to the mesh addresses of its peers.";
     }
-    if (peer.number("lag_strokes").value_or(0) > kLagStrokesMax) {
+    if (peer.number("lag_strokes").value_or(0) > kLagStrokesMax && !has_bad_disk(id)) {
       return id + " lags by more than " + counted(kLagStrokesMax, "stroke") +
              ", which have fewer copies meanwhile. If this lasts, check its disk and network.";
     }

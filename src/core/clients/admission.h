@@ -1,5 +1,5 @@
-// Whether this node takes clients. A node that has a fault (a full disk, a wrong clock, an expired certificate) sends its people to
-// nodes without one, and takes none until it has been well for some seconds. While no other node is better off, it serves what it can.
+// Whether this node takes clients. A node that has a fault (a full or hanging disk, a wrong clock, an expired certificate) sends its
+// people to nodes without one, and takes none until it has been well for some seconds. While no other node is better off, it serves what it can.
 //
 //   takes clients --- it has a fault, and some peer has none ---> sends clients away
 //                 <-- well for kWellMs, or no peer is better off -
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/clients/connections.h"
+#include "core/cluster/timing.h"
 #include "core/log/basics.h"
 #include "inkmesh/problem.h"
 #include "inkmesh/types.h"
@@ -37,7 +38,11 @@ class Admission : Basics {
 
   void tick(State state);
   void on_unfit(NodeIx peer) {
-    peers_[peer].unfit_ms = turn_.ms();
+    unfit_ms_ = peers_[peer].unfit_ms = turn_.ms();
+  }
+  /// Some peer has sent Unfit lately.
+  bool has_unfit_peer() const {
+    return unfit_ms_ != 0 && turn_.ms() < unfit_ms_ + kUnfitMs;
   }
   /// A client has connected, maybe before it could be refused.
   void on_opened(ConnId conn);
@@ -65,6 +70,7 @@ class Admission : Basics {
 
   const Connections& connections_;
   ByPeer<Peer> peers_;
+  MonotonicMs unfit_ms_ = 0;        ///< the latest of all peers
   std::vector<Problem> faults_;     ///< the last ones
   MonotonicMs fault_since_ms_ = 0;  ///< 0: the node is well
   MonotonicMs fault_ms_ = 0;        ///< when there was one last

@@ -7,6 +7,7 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
     : connections(given.client_limits.outbox_bytes),
       versions(basics.store_),
       fan_out(basics.turn_, basics.logs_, connections),
+      disk(basics.turn_, given.store_path),
       admission(basics, connections),
       repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes,
                first_request(given.seed, 2)),

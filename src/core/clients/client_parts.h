@@ -6,6 +6,7 @@
 #include "core/clients/busy_channels.h"
 #include "core/clients/connections.h"
 #include "core/clients/cursor_checks.h"
+#include "core/clients/disk_health.h"
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
 #include "core/clients/lingering_interest.h"
@@ -33,6 +34,7 @@ struct ClientParts {
   Connections connections;
   VersionScans versions;
   FanOut fan_out;
+  DiskHealth disk;
   Admission admission;
   RepeatedPublishes repeated;
   SizeLimits size_limits;

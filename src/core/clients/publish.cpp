@@ -99,7 +99,7 @@ void Publisher::publish(ChannelLog& log, Publish&& publish) {
     Event renamed = std::move(publish);
     return router_.admit(renamed);
   }
-  const Asker asker{publish.conn, publish.id};
+  const Asker asker{publish.conn, publish.id, publish.arrived_us};
   const std::string caller = publish.caller;
   const RangeSet finished = publish.finished;
   Decision decision = decide(log, std::move(publish));

@@ -13,6 +13,7 @@ namespace inkmesh::core {
 struct Asker {
   ConnId conn = 0;
   RequestId id = 0;
+  TimeUs since_us = 0;  ///< see Publish::arrived_us
 };
 
 struct PendingAck {

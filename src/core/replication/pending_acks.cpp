@@ -86,7 +86,7 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
     require(copies_.disks_with(origin_log, ack.seq) >= cluster_.layout().list()->ack,
             "an acknowledged stroke is committed on a quorum of nodes");
     has_acknowledged_ = true;
-    const auto& [conn, id] = ack.asker;
+    const auto& [conn, id, since_us] = ack.asker;
     // This node acts on a deletion or a revocation when it has committed it.
     if (origin_log.committed() < ack.seq && log.name == kDeletionsChannel) return false;
     if (ack.frozen) {
@@ -99,6 +99,8 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
       turn_.emit(SendDeleted{conn, id, *ack.subject});
       return true;
     }
+    // The wall clock, because the turn's monotonic time has only milliseconds. It may have been set back.
+    if (since_us != 0) durations_.add(std::max(turn_.now().wall_us, since_us) - since_us);
     turn_.emit(SendAck{conn, id, log.name, origin_log.origin(), ack.seq, ack.ts, have, ack.duplicate});
     return true;
   });

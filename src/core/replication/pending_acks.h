@@ -8,6 +8,7 @@
 
 #include "core/log/basics.h"
 #include "core/replication/replication.h"
+#include "inkmesh/duration_histogram.h"
 #include "inkmesh/event.h"
 
 namespace inkmesh::core {
@@ -47,6 +48,9 @@ class PendingAcks : Basics {
   std::uint64_t size() const {
     return size_;
   }
+  const DurationHistogram& durations() const {
+    return durations_;
+  }
 
  private:
   /// The number of nodes that have the stroke; 0: they are no quorum.
@@ -64,6 +68,7 @@ class PendingAcks : Basics {
   bool has_acknowledged_ = false;
   std::uint64_t size_ = 0;
   std::uint64_t last_order_ = 0;
+  DurationHistogram durations_;
   std::uint64_t checked_sessions_ = 0;  ///< Membership::sessions() when all were checked last
   std::deque<ChannelRef> channels_;     ///< all with pending acks, and some that had some
   /// Channels with retried_acks: when their holders were asked for their heads last.

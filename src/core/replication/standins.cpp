@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t kWatchedPerTick = 2000;
 constexpr MonotonicMs kWatchedOftenMs = 2'000;
 constexpr MonotonicMs kWatchedAgainMs = 500;
+/// Longer than the pause between two checks of a channel.
+constexpr MonotonicMs kReplacedMs = 4 * kWatchedAgainMs;
 
 }  // namespace
 
@@ -106,6 +108,7 @@ void StandIns::choose(ChannelLog& log) {
       quorum.add(home);
     } else if (log.is_home(home)) {
       ++wanted;
+      replaced_until_ms_[home] = turn_.ms() + kReplacedMs;
     }
   }
   const bool had = !of(log).empty();

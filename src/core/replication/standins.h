@@ -43,6 +43,10 @@ class StandIns : Basics {
   std::uint64_t channels() const {
     return channels_;
   }
+  /// Some channel has lately needed one in place of this home.
+  bool replaces(NodeIx home) const {
+    return turn_.ms() < replaced_until_ms_[home];
+  }
 
  private:
   /// Of a channel that has stand-ins, or may need one.
@@ -72,6 +76,7 @@ class StandIns : Basics {
   Looks watched_;
   std::vector<std::pair<ChannelRef, NodeIx>> new_;
   std::uint64_t channels_ = 0;
+  ByPeer<MonotonicMs> replaced_until_ms_;
 };
 
 }  // namespace inkmesh::core

@@ -54,6 +54,9 @@ class DelayedEvents : Basics {
   bool clients_wait() const {
     return !clients_.empty();
   }
+  bool has_waiting(ConnId conn) const {
+    return clients_.count(conn) != 0;
+  }
   /// True if too many events wait, so that no more requests of clients should be read.
   bool behind() const;
 

@@ -13,6 +13,17 @@
 namespace inkmesh::node {
 namespace {
 
+double seconds(std::uint64_t us) {
+  return static_cast<double>(us) / 1e6;
+}
+
+/// "0.00025", without an exponent.
+std::string decimal(double number) {
+  std::array<char, 32> digits{};
+  return {digits.data(),
+          std::to_chars(digits.data(), digits.data() + digits.size(), number, std::chars_format::fixed).ptr};
+}
+
 /// Writes families of samples. Names get the prefix `inkmesh_`.
 class Text {
  public:
@@ -47,6 +58,19 @@ class Text {
     add(std::string_view(digits.data(), static_cast<std::size_t>(written.ptr - digits.data())), "\n");
   }
 
+  void histogram(const std::string& name, std::string_view help, const DurationHistogram& durations) {
+    family(name, "histogram", help);
+    std::uint64_t count = 0;
+    for (std::size_t bucket = 0; bucket < durations.counts.size(); ++bucket) {
+      count += durations.counts[bucket];
+      const bool is_last = bucket == DurationHistogram::kBoundsUs.size();
+      const std::string bound = is_last ? "+Inf" : decimal(seconds(DurationHistogram::kBoundsUs[bucket]));
+      sample(name + "_bucket", "le=\"" + bound + '"', count);
+    }
+    sample(name + "_sum", "", seconds(durations.sum_us));
+    sample(name + "_count", "", count);
+  }
+
   /// A family with a sample for each peer; nothing where there are none.
   template <typename Peers, typename ValueOf>
   void each_peer(std::string_view name, std::string_view type, std::string_view help, const Peers& peers,
@@ -69,10 +93,6 @@ class Text {
 
   std::string text_;
 };
-
-double seconds(std::uint64_t us) {
-  return static_cast<double>(us) / 1e6;
-}
 
 void add_node(Text& text, const CoreStatus& core) {
   text.family("build_info", "gauge", "Release, node id and epoch of this process; always 1.");
@@ -100,6 +120,9 @@ void add_channels(Text& text, const CoreStatus& core) {
 #define INKMESH_WRITE_METRIC(field, name, help) text.counter_or_gauge(name, help, core.field);
   INKMESH_CORE_METRICS(INKMESH_WRITE_METRIC)
 #undef INKMESH_WRITE_METRIC
+  text.histogram("ack_duration_seconds",
+                 "Time from taking a publish to acknowledging it, without the way to and from the client.",
+                 core.ack_durations);
   if (core.strokes_ahead.empty()) return;
   text.family("strokes_ahead_seconds", "gauge",
               "How far the newest stroke of a node lies in the future. Only for nodes with more than a day.");
@@ -179,6 +202,28 @@ void add_clients(Text& text, const server::ServerStats& server) {
   text.gauge("outbox_max_bytes", "The most unsent data that one client connection has had.", server.outbox_bytes_max);
 }
 
+void add_refusals(Text& text, const server::ServerStats& stats) {
+  constexpr std::string_view kRefusals = "refusals_total";
+  text.family(
+      kRefusals, "counter",
+      "HTTP requests (http), WebSocket handshakes (upgrade) and messages (message) that were refused. The "
+      "reasons are bad_request, unauthorized, forbidden, not_found, conflict, deleted, too_large, rate_limited, "
+      "unavailable and storage_full.");
+  for (std::size_t as = 0; as < stats.refusals.size(); ++as) {
+    const std::string label = "request=\"" + std::string(server::kRefusedAsNames[as]) + "\",reason=\"";
+    for (std::size_t reason = 0; reason < server::kRefusalReasons.size(); ++reason)
+      text.sample(kRefusals, label + std::string(server::kRefusalReasons[reason].name) + '"',
+                  stats.refusals[as][reason]);
+  }
+  text.counter("tokens_accepted_total", "Valid tokens that clients have sent.", stats.tokens.accepted);
+  constexpr std::string_view kTokens = "tokens_refused_total";
+  text.family(kTokens, "counter",
+              "Tokens that were refused: missing, malformed, signature (no key fits), removed_key (signed with a key "
+              "after its removal), claims (such as aud), expired or revoked. Strangers can cause the first three.");
+  for (std::size_t fault = 0; fault < stats.tokens.refused.size(); ++fault)
+    text.sample(kTokens, "reason=\"" + std::string(server::kTokenFaultNames[fault]) + '"', stats.tokens.refused[fault]);
+}
+
 void add_documents(Text& text, const DocumentStats& documents) {
   text.gauge("documents", "Yjs documents that clients of this node have open.", documents.open);
   text.gauge("document_people", "Clients at these documents, counted for each document.", documents.people);
@@ -199,7 +244,8 @@ void add_documents(Text& text, const DocumentStats& documents) {
 void add_store(Text& text, const store::StoreThreadStats& threads, const store::StoreUsage& usage) {
   text.counter("commits_total", "Commits to the disk. One commit can hold many strokes.", threads.commits);
   text.counter("committed_strokes_total", "Strokes committed to the disk.", threads.strokes);
-  text.counter("commit_seconds_total", "Time spent in commits.", seconds(threads.commit_us_total));
+  text.counter("commit_seconds_total", "Time spent in commits.", seconds(threads.commit_durations.sum_us));
+  text.histogram("commit_duration_seconds", "Time that a commit takes, with its flush.", threads.commit_durations);
   text.gauge("commit_max_seconds", "The longest commit since the start.", seconds(threads.commit_us_max));
   text.counter("store_reads_total", "Reads from the store.", threads.reads);
   text.gauge("store_waiting_requests", "Requests that wait for the store.", threads.queue_now);
@@ -211,6 +257,14 @@ void add_store(Text& text, const store::StoreThreadStats& threads, const store::
              capacity_of(usage));
   text.gauge("store_map_bytes", "storage.map_size of the cluster file.", usage.map_bytes);
   text.gauge("store_file_bytes", "Size of the store's file. Only a rewrite shrinks it.", usage.file_bytes);
+}
+
+void add_disk_state(Text& text, const DiskStatus& disk) {
+  text.gauge("disk_hangs", "1 while the disk does not finish writes or reads. The node sends its clients away.",
+             disk.state == DiskStatus::State::hanging);
+  text.gauge("disk_slow", "1 while writes to the disk take 0.3 s or more.", disk.state == DiskStatus::State::slow);
+  text.gauge("disk_wait_seconds", "The age of the oldest unfinished write or read, which no histogram has yet.",
+             static_cast<double>(disk.waited_ms) / 1e3);
 }
 
 /// What fails if nobody acts: a rule for alerts needs no more than these.
@@ -302,7 +356,9 @@ void add_process(Text& text, const LoopStats& loop, const ProcessUsage& process)
   text.counter("loop_turns_total", "Turns of the node's main loop.", loop.turns);
   text.counter("loop_events_total", "Events that the main loop has handled.", loop.events);
   text.counter("loop_busy_seconds_total", "Time in which the main loop worked. A rate near 1 means overload.",
-               seconds(loop.busy_us_total));
+               seconds(loop.turn_durations.sum_us));
+  text.histogram("loop_turn_duration_seconds", "Time that a turn of the main loop takes. All clients wait meanwhile.",
+                 loop.turn_durations);
   text.gauge(
       "load_ratio",
       "The part of the node's capacity that is in use. At 0.5 it can take about twice the load; from 1 on, latency "
@@ -331,10 +387,12 @@ std::string metrics_text(const Snapshot& now) {
   add_peers(text, now.core.peers);
   add_mesh(text, now.mesh);
   add_clients(text, now.server);
+  add_refusals(text, now.server);
   text.gauge("revocations", "Users and token ids that have a revocation. At 1,000,000 no further ones can be revoked.",
              now.revocations);
   add_documents(text, now.documents);
   add_store(text, now.store_threads, now.store);
+  add_disk_state(text, now.core.disk);
   add_warnings(text, now);
   add_backup(text, now.backup);
   add_public_address(text, now.public_address);

@@ -99,16 +99,43 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
                                            : "")});
 }
 
+void add_disk_health(const CoreStatus& core, Problems& out) {
+  const DiskStatus& disk = core.disk;
+  const std::string subject = "The disk of " + core.self + " (" + disk.path + ")";
+  if (disk.state == DiskStatus::State::slow) {
+    out.push_back({ProblemCode::disk_slow,
+                   subject + " is slow: a write takes about " + tenths_of_seconds(disk.slow_write_ms) +
+                       ". The clients of " + core.self +
+                       " wait at least that long for each acknowledgement. No stroke is lost. Check the disk's load "
+                       "with iostat -x on its server, and stop other programs that use it, or move the store to a "
+                       "faster disk."});
+  } else if (disk.state == DiskStatus::State::hanging) {
+    const std::string seen = disk.waited_ms < 1000
+                                 ? " has hung, and is not yet reliable again"
+                                 : " hangs: an operation has waited for " + counted(disk.waited_ms / 1000, "second");
+    out.push_back({ProblemCode::disk_hangs,
+                   subject + seen + ". " + core.self +
+                       (core.ready ? " keeps its clients until another node is better off, and they wait for their "
+                                     "acknowledgements."
+                                   : " sends its clients to other nodes.") +
+                       " No acknowledged stroke is lost. On its server, check the disk and the kernel's log (dmesg). " +
+                       core.self + " continues by itself when the disk does, and a restart does not help."});
+  }
+}
+
 void add_store(const Snapshot& now, Problems& out) {
   const CoreStatus& core = now.core;
   if (refuses_strokes(now)) out.push_back({ProblemCode::store_full, full_store(core.self)});
   if (core.standins != 0) {
-    const std::string behind =
-        peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer) || peer.lag_strokes != 0; });
+    // While people draw, healthy peers lag too.
+    const auto is_late = [](const PeerStatus& peer) { return !is_reachable(peer) || peer.has_standin; };
+    const std::string behind = peers_that(core, is_late);
+    const bool is_one = std::count_if(core.peers.begin(), core.peers.end(), is_late) == 1;
     out.push_back({ProblemCode::standins_in_use,
                    "For " + counted(core.standins, "channel") + ", " + core.self +
                        " uses another node in place of a home that is down or slow. No stroke is lost." +
-                       (behind.empty() ? "" : " It waits for " + behind + " to confirm strokes.")});
+                       (behind.empty() ? "" : " It waits for " + behind + " to confirm strokes."),
+                   is_one ? behind : NodeId()});
   }
 }
 
@@ -356,6 +383,8 @@ std::vector<Problem> notes(const ClusterConfig& config, const Snapshot& now) {
     out.push_back({ProblemCode::history_trimmed, std::move(text)});
   if (std::string text = cursors_ahead_note(now); !text.empty())
     out.push_back({ProblemCode::cursors_ahead, std::move(text)});
+  if (!now.refused_tokens.empty())
+    out.push_back({ProblemCode::tokens_refused, now.core.self + ' ' + now.refused_tokens});
   if (auto note = largest_drawings(config, now)) out.push_back(std::move(*note));
   if (!now.loopback.for_clients.empty())
     out.push_back(
@@ -377,8 +406,11 @@ std::vector<Problem> problems(const ClusterConfig& config, const Snapshot& now) 
     if ((is_first || is_shut_out || core.list_change.joins()) && reason.code == ProblemCode::starting) continue;
     // The warning about the certificate says more.
     if (impairment && reason.code == impairment->code) continue;
+    // So does the problem about the disk.
+    if (reason.code == ProblemCode::disk_hangs && core.disk.state == DiskStatus::State::hanging) continue;
     out.push_back({reason.code, core.self + " accepts no clients: " + explained_reason(core, reason)});
   }
+  add_disk_health(core, out);
   add_restart(now, out);
   add_reload(now, out);
   if (is_first) {

@@ -51,6 +51,8 @@ std::string awaited(const CoreStatus& core, ProblemCode reason) {
       return "its last strokes to be stored";
     case ProblemCode::store_full:
       return "free space on its disk, or a restart with a larger storage.map_size";
+    case ProblemCode::disk_hangs:
+      return "its disk to work for some seconds";
     case ProblemCode::clock_wrong:
       return "the correction of its clock (NTP)";
     case ProblemCode::certificate_expired:

@@ -29,7 +29,7 @@ namespace inkmesh::node {
 struct LoopStats {
   std::uint64_t turns = 0;
   std::uint64_t events = 0;
-  std::uint64_t busy_us_total = 0;  ///< from the end of a wait to the start of the next
+  DurationHistogram turn_durations;  ///< from the end of a wait to the start of the next
   std::uint64_t turn_us_max = 0;
   double load = 0;                     ///< 0: idle; 1: the loop or the processors are always busy
   std::uint64_t refused = 0;           ///< requests while the mailbox was full
@@ -73,6 +73,7 @@ struct Snapshot {
   std::string rewrite_failure;                        ///< see Rewriter
   std::string dev_controls;                           ///< see RunOptions
   std::vector<DrawingEntry> largest;                  ///< a few drawings, while store_fills()
+  std::string refused_tokens;                         ///< see TokenWatch::describe()
 
   // Set by DiskWatch. They cover earlier processes too.
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends

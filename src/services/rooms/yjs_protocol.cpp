@@ -295,7 +295,7 @@ class YjsProtocol : public ClientProtocol {
   /// Gives the room the rights of this token. Returns why the client may not enter.
   std::optional<Rejection> take_token(const ClientState& client, Room& room,
                                       const std::optional<std::string>& token) const {
-    const auto checked = access_with(client, token);
+    const auto checked = counted_access_with(client, token);
     if (const auto* reason = std::get_if<std::string>(&checked)) return rejection_for(*reason);
     room.access = std::get<access::Access>(checked).to_room(room.name, room.drawing);
     room.uses_header = !token && state_of(client).header_token != nullptr;

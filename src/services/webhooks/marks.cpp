@@ -46,13 +46,15 @@ void Marks::drop_after_restore(store::Store& store) {
 std::optional<FeedPosition> Marks::find(const std::string& key) const {
   const MutexLock lock(mutex_);
   for (const auto& [name, position] : marks_) {
-    if (name == key) return position;
+    if (name == key && !(has_loss_ && position.number == 0)) return position;
   }
   return std::nullopt;
 }
 
 void Marks::put(const std::string& key, const FeedPosition& position) {
   const MutexLock lock(mutex_);
+  const auto is_at_start = [](const auto& mark) { return mark.second.number == 0; };
+  if (has_loss_.exchange(false)) marks_.erase(std::remove_if(marks_.begin(), marks_.end(), is_at_start), marks_.end());
   const auto old = std::find_if(marks_.begin(), marks_.end(), [&key](const auto& mark) { return mark.first == key; });
   if (old != marks_.end()) {
     if (old->second.process == position.process && old->second.number == position.number) return;
@@ -64,9 +66,7 @@ void Marks::put(const std::string& key, const FeedPosition& position) {
 }
 
 void Marks::note_loss() {
-  const MutexLock lock(mutex_);
-  const auto is_at_start = [](const auto& mark) { return mark.second.number == 0; };
-  marks_.erase(std::remove_if(marks_.begin(), marks_.end(), is_at_start), marks_.end());
+  has_loss_ = true;
 }
 
 std::optional<std::int64_t> Marks::failing_since(const std::string& key) const {

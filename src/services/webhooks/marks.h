@@ -1,6 +1,7 @@
 // How far each webhook has delivered the store's change feed, and since when it has failed. Each of the two is a meta entry of that store.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -37,7 +38,8 @@ class Marks {
   std::optional<FeedPosition> find(const std::string& key) const;
   /// Waits for the disk. If the store is full, the mark is written with the next one. Throws StoreError.
   void put(const std::string& key, const FeedPosition& position);
-  /// Strokes may have been lost. The feed resets all marks but those at its very start, so these are dropped.
+  /// Strokes may have been lost. The feed resets all marks but those at its very start, so these are dropped. It never waits
+  /// for the mutex, whose holder may wait for the disk.
   void note_loss();
 
   /// When the webhook's failures in a row began, in seconds since 1970. Nothing: its last attempt succeeded.
@@ -51,6 +53,7 @@ class Marks {
 
   store::Store& store_;
   mutable Mutex mutex_;
+  std::atomic<bool> has_loss_{false};                                           ///< the next put() drops those marks
   std::vector<std::pair<std::string, FeedPosition>> marks_ GUARDED_BY(mutex_);  ///< the newest first
   std::map<std::string, std::int64_t> failing_since_s_ GUARDED_BY(mutex_);
 };

@@ -75,6 +75,10 @@ class DiskStore : public Store {
   // ---- what is stored: any thread ---------------------------------------------------------------------------------
 
   virtual StoreUsage usage() = 0;
+  /// Never waits for the disk, so the sizes of the files are those of the last usage().
+  virtual StoreUsage last_usage() {
+    return usage();
+  }
   /// The last seq of an origin in a channel; 0 when nothing is stored.
   virtual Seq head(const Channel& channel, std::string_view origin) const = 0;
   virtual bool has_channel(const Channel& channel) const = 0;
@@ -115,6 +119,11 @@ class DiskStore : public Store {
   /// Throws StoreError if the open files are no longer those at the store's path, or have lost what was written to them. Takes a few
   /// system calls, and may wait for a commit. Any thread.
   virtual void check_files() = 0;
+
+  /// Writes and flushes a block as a commit does, and stores nothing. The writer's thread.
+  virtual WriteOutcome test_write() {
+    return {};
+  }
 
   /// Compares the next part of what the disk returns with what was stored, within some milliseconds. `from`: Checked::next of
   /// the part before; empty: a pass begins. Nothing: the store has no disk. One thread.

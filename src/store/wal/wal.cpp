@@ -290,6 +290,17 @@ int Wal::test_disk(bool& flush_failed) {
   return DiskFile(file.path).read(file.end, zeros.size()) == zeros ? 0 : EIO;
 }
 
+int Wal::test_write(bool& flush_failed) {
+  File& file = files_[current_];
+  if (!file.fd) return ENOSPC;
+  // A segment without a free block is only flushed.
+  const bool has_room = file.end + kWalBlockBytes <= segment_bytes_;
+  if (const int code = has_room ? write_entry(file, std::string(kWalBlockBytes, '\0')) : 0; code != 0) return code;
+  const int code = flush(file.fd.get());
+  flush_failed = code != 0;
+  return code;
+}
+
 std::array<Wal::Written, 2> Wal::written() const {
   const auto of = [](const File& file) {
     return Written{file.path, file.generation, file.end, file.last_at, file.fd.get()};

@@ -85,6 +85,8 @@ class Wal {
   /// Overwrites the free part of the current segment with zeros, and compares what the disk then returns. Returns 0 or an
   /// errno, see append().
   int test_disk(bool& flush_failed);
+  /// Writes zeros to the next free block, and flushes them. Returns as append() does.
+  int test_write(bool& flush_failed);
 
   /// Gives the current segment, which must have no entry, a later generation. The next start no longer finds an earlier `is_cut`.
   void skip_to(std::uint64_t generation);

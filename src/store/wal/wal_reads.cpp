@@ -108,9 +108,11 @@ std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientNam
 }
 
 bool WalStore::is_new_op(const Channel& channel, const ClientName& client, Op op) {
-  const MutexLock lock(mutex_);
+  if (!lock_unless_stuck()) return false;
   const CachedAuthor* const author = authors_.find(channel, client);
-  return author != nullptr && op > author->highest_op;
+  const bool is_new = author != nullptr && op > author->highest_op;
+  mutex_.unlock();
+  return is_new;
 }
 
 Op WalStore::highest_op(const Channel& channel, const ClientName& client) {

@@ -122,6 +122,7 @@ WalStore::WalStore(std::unique_ptr<TableStore> lmdb, const WalSettings& settings
       next_segment_bytes_(segment_bytes_),
       authors_(kCachedAuthorsMax, random_seed()) {
   recover();
+  known_usage_ = usage();
   const auto scheduled = std::make_shared<std::promise<int>>();
   std::future<int> error = scheduled->get_future();
   checkpointer_.start([this, scheduled] {
@@ -546,8 +547,7 @@ Compacted WalStore::compact(const Compact& compact) {
   }
   Compacted answer = lmdb_->compact(compact);
   answer.done = answer.done && all;
-  const MutexLock lock(mutex_);
-  strokes_ -= std::min(strokes_, answer.removed);
+  count_erased({0, answer.removed});
   return answer;
 }
 
@@ -580,6 +580,14 @@ void WalStore::check_files() {
   }
   const MutexLock lock(mutex_);
   check_alive();
+}
+
+WriteOutcome WalStore::test_write() {
+  const MutexLock wal_lock(wal_mutex_);
+  if (WriteOutcome outcome = failure(); outcome.result == WriteResult::fatal) return outcome;
+  bool flush_failed = false;
+  const int code = wal_.test_write(flush_failed);
+  return code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
 }
 
 /// The path of a segment that recovery would need, and that is not right. Empty: there is none.
@@ -624,10 +632,36 @@ StoreUsage WalStore::usage() {
     if (!lmdb_usage_ || now - usage_at_ > copy_lasts) {
       lmdb_usage_ = lmdb_->usage();
       usage_at_ = now;
+      const MutexLock known_lock(known_mutex_);
+      known_lmdb_usage_ = *lmdb_usage_;
     }
     usage = *lmdb_usage_;
   }
   const MutexLock lock(mutex_);
+  return with_memtables(usage);
+}
+
+StoreUsage WalStore::last_usage() {
+  if (!lock_unless_stuck()) {
+    const MutexLock known_lock(known_mutex_);
+    return known_usage_;
+  }
+  const MutexLock known_lock(known_mutex_);
+  known_usage_ = with_memtables(known_lmdb_usage_);
+  mutex_.unlock();
+  return known_usage_;
+}
+
+/// The holder of the mutex sometimes reads LMDB's map, and a page fault lasts as long as the disk hangs. Only the first caller waits.
+bool WalStore::lock_unless_stuck() {
+  constexpr std::chrono::milliseconds patience{200};
+  const bool was_stuck = is_stuck_.load(std::memory_order_relaxed);
+  const bool is_locked = mutex_.try_lock_for(was_stuck ? std::chrono::milliseconds(0) : patience);
+  if (is_locked == was_stuck) is_stuck_.store(!is_locked, std::memory_order_relaxed);
+  return is_locked;
+}
+
+StoreUsage WalStore::with_memtables(StoreUsage usage) const {
   usage.strokes = strokes_;
   usage.channels = channels_;
   usage.used_bytes += kPagesFactor * (active_.bytes() + sealed_.bytes());

@@ -66,10 +66,12 @@ class WalStore final : public DiskStore {
   std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
   Op highest_op(const Channel& channel, const ClientName& client) override;
   StoreUsage usage() override;
+  StoreUsage last_usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
   std::optional<Checked> check_part(const std::string& from) override;
   void check_files() override;
+  WriteOutcome test_write() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
   std::string pack_old_records(const ContinueRewrite& go_on) override;
   std::string measure(const ContinueRewrite& go_on) override;
@@ -148,6 +150,8 @@ class WalStore final : public DiskStore {
   NewerStrokes in_memtables(const IndexQuery& query) const;
   void count_erased(const GivenAway& gone);
   std::string damaged_segment(bool (*is_right)(const Wal::Written&));
+  bool lock_unless_stuck() INKMESH_THREAD_SAFETY(try_acquire_capability(true, mutex_)) NO_THREAD_SAFETY_ANALYSIS;
+  StoreUsage with_memtables(StoreUsage usage) const REQUIRES(mutex_);
   void check_alive() const REQUIRES(mutex_);
   CachedAuthor& cached_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
   CachedAuthor& paged_in_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
@@ -210,6 +214,12 @@ class WalStore final : public DiskStore {
   Mutex usage_mutex_;
   std::optional<StoreUsage> lmdb_usage_ GUARDED_BY(usage_mutex_);  ///< a copy, as of usage_at_
   Clock::time_point usage_at_ GUARDED_BY(usage_mutex_);
+
+  // For callers that must not wait for the disk.
+  std::atomic<bool> is_stuck_{false};  ///< the last lock_unless_stuck() has failed
+  Mutex known_mutex_;                  ///< locked after all others
+  StoreUsage known_lmdb_usage_ GUARDED_BY(known_mutex_);
+  StoreUsage known_usage_ GUARDED_BY(known_mutex_);  ///< the last result of last_usage()
 
   Worker checkpointer_{"store-lmdb", mutex_};
 };

@@ -76,6 +76,14 @@ TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
   EXPECT_THAT(verdict_with(own + R"("needs_resync":true)", R"("handed_over":false)").problems, ElementsAre("own"));
 }
 
+TEST(Verdict, ASlowDiskIsNotBlamedOnThePeersThatWaitForIt) {
+  const NodeAnswer first =
+      answer("ws1", R"("problems":["stand-ins"],"problem_codes":["standins_in_use"],"problem_peers":["ws2"])",
+             R"("lag_strokes":1001)");
+  const NodeAnswer second = answer("ws2", R"("problems":["slow"],"problem_codes":["disk_slow"],"problem_peers":[""])");
+  EXPECT_THAT(judge({first, second}).problems, ElementsAre("slow"));
+}
+
 TEST(Verdict, ANodeThatHasAnsweredNeedsNoStart) {
   const NodeAnswer first = answer("ws1", R"("problems":["ws2 does not answer other nodes. Start ws2","ws2 is full"],)"
                                          R"("problem_codes":["peer_down","store_full"],"problem_peers":["ws2","ws2"])");

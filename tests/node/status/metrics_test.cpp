@@ -117,6 +117,16 @@ TEST(Metrics, TheReasonOfAResyncAndWrongClocksAppearOnlyWhenNeeded) {
   EXPECT_THAT(text, ::testing::Not(HasSubstr("strokes_ahead")));
 }
 
+TEST(Metrics, BucketsAreCumulativeAndIncludeTheirBounds) {
+  Snapshot now = sample_snapshot();
+  for (const std::uint64_t us : {0U, 100U, 101U, 10'000'001U})
+    now.core.ack_durations.add(us);
+  const std::string text = metrics_text(now);
+  for (const char* line : {"bucket{le=\"0.0001\"} 2\n", "bucket{le=\"0.00025\"} 3\n", "bucket{le=\"10\"} 3\n",
+                           "bucket{le=\"+Inf\"} 4\n", "sum 10.000202\n", "count 4\n"})
+    EXPECT_THAT(text, HasSubstr(std::string("inkmesh_ack_duration_seconds_") + line));
+}
+
 TEST(Metrics, WhatIsUnknownIsAbsent) {
   Snapshot now = sample_snapshot();
   now.server.certificate_begin_s = now.server.certificate_end_s = 0;
@@ -132,12 +142,13 @@ TEST(Metrics, WhatIsUnknownIsAbsent) {
 /// sample comes twice, counters end in _total.
 TEST(Metrics, TheTextIsWellFormed) {
   const std::regex help("# HELP ([a-z_]+) \\S.*\\.");
-  const std::regex type("# TYPE ([a-z_]+) (counter|gauge)");
+  const std::regex type("# TYPE ([a-z_]+) (counter|gauge|histogram)");
   const std::regex sample(R"re(([a-z_]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? (-?[0-9.e+-]+))re");
   std::istringstream lines(metrics_text(sample_snapshot()));
   std::set<std::string> families;
   std::set<std::string> samples;
   std::string family;
+  std::string suffixes;
   std::string line;
   while (std::getline(lines, line)) {
     std::smatch match;
@@ -148,10 +159,11 @@ TEST(Metrics, TheTextIsWellFormed) {
       EXPECT_EQ(match[1], family);
       const std::string end = family.substr(family.size() - std::min<std::size_t>(family.size(), 6));
       EXPECT_EQ(match[2] == "counter", end == "_total") << family;
+      suffixes = match[2] == "histogram" ? "_(bucket|sum|count)" : "";
       continue;
     }
     ASSERT_TRUE(std::regex_match(line, match, sample)) << line;
-    EXPECT_EQ(match[1], family);
+    EXPECT_TRUE(std::regex_match(match[1].str(), std::regex(family + suffixes))) << line;
     EXPECT_TRUE(samples.insert(match[1].str() + match[2].str()).second) << line;
   }
   EXPECT_GT(families.size(), 60U);

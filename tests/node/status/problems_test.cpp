@@ -387,6 +387,26 @@ TEST(Problems, ForksAndStandIns) {
               ElementsAre(HasSubstr("4 channels"), AllOf(HasSubstr("2 times"), HasSubstr("The drawings are plan."))));
 }
 
+TEST(Problems, AHangingDiskIsNamedOnceWithItsPath) {
+  Snapshot now = healthy();
+  now.core.disk = {DiskStatus::State::hanging, "/var/lib/inkmesh/ws1", 7200};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The disk of ws1 (/var/lib/inkmesh/ws1) hangs"),
+                                                  HasSubstr("7 seconds"), HasSubstr("keeps its clients"))));
+  now.core.ready = false;
+  now.core.not_ready_reasons = {{ProblemCode::disk_hangs, "disk: it hangs"}};
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("sends its clients to other nodes")));
+}
+
+TEST(Problems, OnlyTheLateHomeIsNamedForStandIns) {
+  Snapshot now = healthy();
+  now.core.peers.push_back(peer("ws3", "up"));
+  now.core.standins = 2;
+  now.core.peers[0].lag_strokes = now.core.peers[1].lag_strokes = 5;
+  now.core.peers[1].has_standin = true;
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("It waits for ws3 to")));
+  EXPECT_EQ(problems(ClusterConfig(), now).at(0).peer, "ws3");
+}
+
 TEST(Problems, WhatDidNotFitIntoAListIsStillSaid) {
   Snapshot now = healthy();
   now.core.lost_unlisted = 3;

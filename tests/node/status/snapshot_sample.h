@@ -61,7 +61,7 @@ inline Snapshot sample_snapshot() {
   now.server.bytes_out = 402;
   now.server.bytes_saved = 403;
   now.store_threads.commits = 501;
-  now.store_threads.commit_us_total = 2'500'000;
+  now.store_threads.commit_durations.add(2'500'000);
   now.store.used_bytes = 601;
   now.store.map_bytes = 602;
   now.store.strokes = 603;
