@@ -41,7 +41,7 @@ bool Disk::slow(SimUs given_at) const {
 }
 
 bool Disk::slow_since(SimUs since) const {
-  return slow_until_ > since || (!given_at_.empty() && slow(given_at_.front()));
+  return writes_hang_ || slow_until_ > since || (!given_at_.empty() && slow(given_at_.front()));
 }
 
 SimUs Disk::commit_delay() {
@@ -58,10 +58,55 @@ void Disk::start() {
     if (!*alive) return;
     last_commit_ = agenda_.now();
     take_group();
-    agenda_.after(commit_delay(), [this, alive] {
-      if (*alive) commit();
-    });
+    flush(commit_delay(), [this] { commit(); });
   });
+}
+
+void Disk::flush(SimUs duration, std::function<void()> then) {
+  ++progress_.writes;
+  auto end = [this, then = std::move(then)] {
+    ++progress_.writes;
+    then();
+  };
+  agenda_.after(duration + flush_delay_, [this, alive = alive_, end = std::move(end)] {
+    if (!*alive) return;
+    if (!writes_hang_) return end();
+    hanging_write_ = end;
+  });
+}
+
+void Disk::test_write() {
+  if (busy_) return;
+  // On a healthy disk it takes no time, so that it changes no run without such faults.
+  if (!writes_hang_ && flush_delay_ == 0) {
+    progress_.writes += 2;
+    return;
+  }
+  busy_ = true;
+  flush(0, [this] {
+    busy_ = false;
+    start();
+  });
+}
+
+void Disk::hang(bool reads_too) {
+  writes_hang_ = true;
+  reads_hang_ = reads_hang_ || reads_too;
+}
+
+void Disk::resume() {
+  if (!std::exchange(writes_hang_, false)) return;
+  reads_hang_ = false;
+  slow_until_ = std::max(slow_until_, agenda_.now());
+  if (!hanging_reads_.empty()) ++progress_.reads[0];
+  for (const std::function<void()>& read : std::exchange(hanging_reads_, {}))
+    read();
+  if (const std::function<void()> end = std::exchange(hanging_write_, nullptr)) end();
+}
+
+void Disk::hold_back(std::function<void()> read) {
+  if (hanging_reads_.empty()) ++progress_.reads[0];
+  hanging_reads_.push_back(std::move(read));
 }
 
 void Disk::take_group() {
@@ -169,6 +214,7 @@ void Disk::crash() {
 // ---- the reader thread
 
 void Disk::read_later(std::function<Event()> look) {
+  if (reads_hang_) return hold_back([this, look] { read_later(look); });
   last_read_ = std::max(last_read_, agenda_.now() + random_.below(options_.read_us_max / 2 + 1));
   if (last_read_ > agenda_.now() + kSlowUs) slow_until_ = last_read_;
   agenda_.at(last_read_, [this, alive = alive_, look = std::move(look)] {
@@ -204,6 +250,7 @@ void Disk::submit(const Erase& erase) {
 
 /// The answers come in any order, and commits since the snapshot are not in them.
 void Disk::submit(const AskIndex& ask) {
+  if (reads_hang_) return hold_back([this, ask] { submit(ask); });
   const SimUs half_us = options_.read_us_max / 2 + 1;
   agenda_.after(random_.below(half_us), [this, alive = alive_, ask, half_us] {
     if (!*alive) return;

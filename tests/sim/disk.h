@@ -54,6 +54,17 @@ class Disk {
   void stall(SimUs duration) {
     stalled_until_ = agenda_.now() + duration;
   }
+  /// No write ends until resume(). `reads_too`: no read does either.
+  void hang(bool reads_too);
+  void resume();
+  /// Each write takes so much longer.
+  void set_flush_delay(SimUs delay) {
+    flush_delay_ = delay;
+  }
+  const DiskProgress& progress() const {
+    return progress_;
+  }
+  void test_write();
 
  private:
   using Write = std::variant<Append, Repair, MetaEntry>;
@@ -66,6 +77,10 @@ class Disk {
   bool slow(SimUs given_at) const;
   void start();
   void take_group();
+  /// Calls `then` after that time, or later if the disk is slow or hangs.
+  void flush(SimUs duration, std::function<void()> then);
+  /// Until resume().
+  void hold_back(std::function<void()> read);
   void commit();
   /// Entries that the store has refused are written before any later stroke.
   store::WriteOutcome write_meta();
@@ -91,6 +106,12 @@ class Disk {
   std::deque<SimUs> given_at_;  ///< beside waiting_ and group_: when each was submitted
   SimUs slow_until_ = 0;
   SimUs stalled_until_ = 0;
+  SimUs flush_delay_ = 0;
+  bool writes_hang_ = false;
+  bool reads_hang_ = false;
+  std::function<void()> hanging_write_;
+  std::vector<std::function<void()>> hanging_reads_;
+  DiskProgress progress_;
   std::vector<Write> group_;  ///< the running commit
   std::vector<MetaEntry> unwritten_meta_;
   bool busy_ = false;

@@ -20,6 +20,7 @@ Faults::Faults(World& world, Random random)
   repeat(options_.pause_every_us, &Faults::pause);
   repeat(options_.full_every_us, &Faults::fill_store);
   repeat(options_.refuse_every_us, &Faults::refuse_write);
+  repeat(options_.hang_every_us, &Faults::hang_disk);
   repeat(options_.clock_jump_every_us, &Faults::jump_clock);
   repeat(options_.backup_every_us, &Faults::back_up);
   for (NodeIndex node = 0; node < world_.size(); ++node) {
@@ -174,6 +175,28 @@ void Faults::refuse_write() {
   world_.node(node).store().refuse_next(store::WriteResult::full, static_cast<unsigned>(random_.between(1, 3)));
 }
 
+/// All disks may be on one storage system.
+void Faults::hang_disk() {
+  const bool all = random_.chance(250);
+  const NodeIndex one = any_node();
+  const SimUs flush_delay_us = random_.chance(300) ? random_.between(100'000, 3'000'000) : 0;
+  const bool reads_too = random_.chance(500);
+  const SimUs end_us = random_.between(500'000, 9'000'000);
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    SimNode& each = world_.node(node);
+    if ((!all && node != one) || !each.up()) continue;
+    world_.note(each.id() + "'s disk " + (flush_delay_us == 0 ? "hangs" : "is slow"));
+    flush_delay_us == 0 ? each.disk().hang(reads_too) : each.disk().set_flush_delay(flush_delay_us);
+    world_.agenda().after(end_us, [this, node] { heal_disk(node); });
+  }
+}
+
+void Faults::heal_disk(NodeIndex node) {
+  if (!world_.node(node).up()) return;
+  world_.node(node).disk().set_flush_delay(0);
+  world_.node(node).disk().resume();
+}
+
 void Faults::damage() {
   const NodeIndex node = any_node();
   std::vector<StoredHead> heads = world_.node(node).store().heads();
@@ -311,6 +334,7 @@ void Faults::end() {
     world_.node(node).store().set_map_bytes(UINT64_MAX);
     world_.node(node).check_fill();
     world_.node(node).feed(Impaired{});
+    heal_disk(node);
   }
   if (options_.lose_one_for_good && world_.size() > 1) lose_one_for_good();
   const bool lost = options_.lose_one_for_good;

@@ -31,6 +31,8 @@ class Faults {
   void cut_client();
   void fill_store();
   void refuse_write();
+  void hang_disk();
+  void heal_disk(NodeIndex node);
   void damage();
   void lose_stroke();
   void impair();

@@ -24,6 +24,7 @@ constexpr std::uint64_t kMistakesStream = 0x6d697374616b6573;
 constexpr std::uint64_t kRestStream = 0x72657374;
 constexpr std::uint64_t kMemoryStream = 0x6d656d6f7279;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
+constexpr std::uint64_t kHangingStream = 0x68616e67;
 
 /// The mean interval of a fault; often 0, which means never.
 SimUs draw_every(Random& random, unsigned per_mille) {
@@ -315,6 +316,8 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   if (lost.chance(150) && !overrides.partitions && !options.lose_one_for_good && !hands_over)
     options.lose_stroke_every_us = lost.between(500, 3000) * 1000;
   if (lost.chance(150) && !overrides.partitions) options.impair_every_us = lost.between(1000, 4000) * 1000;
+  Random hanging(seed ^ kHangingStream);
+  if (hanging.chance(80) && !overrides.partitions) options.hang_every_us = hanging.between(1000, 4000) * 1000;
   Random documents(seed ^ kDocumentsStream);
   if (documents.chance(200) && options.nodes <= kManyNodes) {
     options.people = static_cast<unsigned>(documents.between(1, 2 + options.nodes));
@@ -423,6 +426,7 @@ std::string describe(const Options& options) {
   every("damage", options.damage_every_us);
   every("lose-stroke", options.lose_stroke_every_us);
   every("impair", options.impair_every_us);
+  every("hang", options.hang_every_us);
   every("clock-jump", options.clock_jump_every_us);
   every("backup", options.backup_every_us);
   if (options.list_change == ListChange::join) out << " joining-nodes " << options.changed_nodes;
@@ -467,12 +471,13 @@ std::vector<Options> simpler(const Options& options) {
   const auto drop = [&](auto member) {
     if (options.*member != 0) add([member](Options& next) { next.*member = 0; });
   };
-  constexpr std::array<SimUs Options::*, 15> faults{
+  constexpr std::array<SimUs Options::*, 16> faults{
       &Options::crash_every_us,       &Options::partition_every_us,  &Options::one_way_every_us,
       &Options::reset_every_us,       &Options::choke_every_us,      &Options::pause_every_us,
       &Options::client_cut_every_us,  &Options::full_every_us,       &Options::refuse_every_us,
       &Options::damage_every_us,      &Options::clock_jump_every_us, &Options::backup_every_us,
-      &Options::lose_stroke_every_us, &Options::impair_every_us,     &Options::machine_crash_every_us};
+      &Options::lose_stroke_every_us, &Options::impair_every_us,     &Options::machine_crash_every_us,
+      &Options::hang_every_us};
   const auto happens = [&](const auto every) { return options.*every != 0; };
   if (std::count_if(faults.begin(), faults.end(), happens) > 1) {
     add([&](Options& next) {

@@ -90,6 +90,7 @@ struct Options {
   SimUs damage_every_us = 0;       ///< damages a record of which another node has an intact copy
   SimUs lose_stroke_every_us = 0;  ///< damages a stroke on every disk
   SimUs impair_every_us = 0;       ///< browsers refuse a node, or all nodes, for a while
+  SimUs hang_every_us = 0;         ///< the disk of a node, or those of all nodes, hang or are slow for a while
   std::int64_t clock_skew_ms_max = 0;
   SimUs clock_jump_every_us = 0;
   SimUs backup_every_us = 0;    ///< backs up a node's store; it may replace a lost disk

@@ -366,7 +366,10 @@ bool SimNode::step_all(std::vector<Event>&& events, const Now& moment, Effects& 
     for (Event& event : events) {
       if (documents_ != nullptr && documents_->take(event, moment.monotonic_ms)) continue;
       last = &event;
+      auto* const tick = std::get_if<Tick>(&event);
+      if (tick != nullptr) tick->disk = disk_->progress();
       core_->step(std::move(event), moment, effects);
+      if (tick != nullptr && core_->wants_test_write()) disk_->test_write();
     }
     last = nullptr;
     core_->end_turn(moment, effects);

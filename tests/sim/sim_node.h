@@ -246,6 +246,10 @@ class SimNode {
   void stall_disk(SimUs duration) {
     disk_->stall(duration);
   }
+  /// Only while up. A new process has a healthy disk.
+  Disk& disk() {
+    return *disk_;
+  }
 
   /// Called after each crash.
   std::function<void()> on_crash;
