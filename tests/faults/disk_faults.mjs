@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { access, open, readFile, statfs } from 'node:fs/promises';
 import path from 'node:path';
-import { sleep } from '../e2e/support/process.mjs';
+import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
@@ -11,12 +11,40 @@ const UPLOAD_BYTES = 2_500_000;
 const FLUSH_FAILED = /Input\/output error/g;
 const DISK_FULL = /over 9\d % full|Free space on its disk|strokes: it is full/g;
 const SEEN_BUT_NOT_STORED = /a stroke that subscribers have seen could not be stored/;
+const STOP_GAVE_UP = /hangs, so the node ends without closing its store/;
+const DISK_NAMED = /the disk with the store \S+ (is slow|hangs)/g;
+/** A node must have named its disk after so many flushes of at least half a second. Up to four threads flush side by side. */
+const SLOW_FLUSHES_NAMED = 40;
 
 const isThere = (file) => access(file).then(() => true, () => false);
 
 /** Allows exits that `explains(child)`. The process that runs when the fault heals may have met it, and still be ending. */
 function mayEndDuring(world, fault, explains) {
   world.mayEnd.push(({ id, child }) => id === fault.node && child.startedAt < (fault.healedAt ?? Infinity) && explains(child));
+}
+
+/** Without other faults, a hanging disk must move the node's clients to other nodes, and they must be able to return. */
+async function checkClientsMoveAndReturn(world, host) {
+  const usesHost = (drawer) => drawer.node === host.id;
+  const isServing = async () => (await Promise.all(world.members.map((member) => member.isReady()))).every(Boolean);
+  await until('all nodes take clients', isServing);
+  host.flush('hanging');
+  try {
+    await until(`${host.id} has sent its clients away`, async () => !(await host.isReady()) && !world.drawers.some(usesHost));
+    const { problem_codes: codes, problems } = await host.status();
+    if (!problems[codes.indexOf('disk_hangs')]?.includes(host.dataFolder)) world.checker.violation(`${host.id} does not name its disk: ${problems}`);
+    // With fewer machines, or if it is the last one of a zone, an acknowledgement needs this disk.
+    if (world.members.length > world.settings.ack && world.settings.ackZones < 2) {
+      const acks = new Map(world.drawers.filter(({ drawing }) => drawing).map((drawer) => [drawer, drawer.ackCount]));
+      await until('all clients get acks from other nodes', () => [...acks].every(([drawer, before]) => drawer.ackCount > before));
+    }
+  } finally {
+    host.flush('good');
+  }
+  await until(`${host.id} has clients again`, async () => {
+    if (await isServing()) world.drawers.find((drawer) => drawer.connected && !usesHost(drawer))?.cut();
+    return world.drawers.some(usesHost);
+  }, 2 * PATIENCE_MS, 200);
 }
 
 export const POWER = {
@@ -87,14 +115,42 @@ export const FULL = {
     about: ({ node, ms }) => `${node} ${ms} ms`,
     async begin(world, fault) {
       const host = world.host(fault.node);
-      fault.before = host.counters().flushesAffected;
+      Object.assign(fault, { before: host.counters().flushesAffected, starts: host.starts, logged: host.logged(DISK_NAMED) });
+      mayEndDuring(world, fault, ({ stderr }) => STOP_GAVE_UP.test(stderr));
       host.flush('slow', fault.ms);
     },
     async heal(world, fault) {
       const host = world.host(fault.node);
       host.flush('good');
       const slowed = host.counters().flushesAffected - fault.before;
-      return { hadEffect: slowed > 0, how: `${slowed} flushes of ${fault.ms} ms` };
+      const named = host.logged(DISK_NAMED) > fault.logged;
+      fault.healedAt = world.checker.tick();
+      if (!named && fault.ms >= 500 && slowed >= SLOW_FLUSHES_NAMED && host.starts === fault.starts)
+        world.checker.violation(`${host.id} has not named its disk after ${slowed} flushes of ${fault.ms} ms`);
+      return { hadEffect: slowed > 0, how: `${slowed} flushes of ${fault.ms} ms${named ? '; the node named its disk' : ''}` };
+    },
+  }),
+
+  hanging_flush: onOne({
+    summary: 'fdatasync and fsync do not return: clients move to other nodes, and return afterwards',
+    shortestMs: 6_000, // until the node sends its clients away
+    async begin(world, fault) {
+      const host = world.host(fault.node);
+      Object.assign(fault, { before: host.counters().flushesAffected, logged: host.logged(DISK_NAMED) });
+      mayEndDuring(world, fault, ({ stderr }) => STOP_GAVE_UP.test(stderr));
+      host.flush('hanging');
+    },
+    async heal(world, fault) {
+      const host = world.host(fault.node);
+      host.flush('good');
+      fault.healedAt = world.checker.tick();
+      const hung = host.counters().flushesAffected - fault.before;
+      return { hadEffect: hung > 0, how: `${hung} flushes hung${host.logged(DISK_NAMED) > fault.logged ? '; the node named its disk' : ''}` };
+    },
+    // During the round, other faults may leave no node that is better off.
+    async afterRound(world, { node }) {
+      const host = world.host(node);
+      if (world.members.length > 1 && world.members.includes(host)) await checkClientsMoveAndReturn(world, host);
     },
   }),
 };

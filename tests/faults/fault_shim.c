@@ -1,5 +1,5 @@
-// A library that is preloaded into a node. It can shift the wall clock, and make fsync fail or take longer. The harness controls it
-// through a mapped file. (libfaketime also changes timed waits, which must stay as they are.)
+// A library that is preloaded into a node. It can shift the wall clock, and make fsync fail, hang or take longer. The harness
+// controls it through a mapped file. (libfaketime also changes timed waits, which must stay as they are.)
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -20,7 +20,7 @@ struct control {
   volatile int64_t flushes_affected;
   volatile int64_t clock_reads;
 };
-enum { flush_failing = 1, flush_slow = 2 };
+enum { flush_failing = 1, flush_slow = 2, flush_hanging = 3 };
 
 static struct control none;
 static struct control* control = &none;
@@ -81,6 +81,10 @@ static int flush(int (*real)(int), int fd) {
   if (mode == flush_slow) {
     __atomic_fetch_add(&control->flushes_affected, 1, __ATOMIC_RELAXED);
     usleep((useconds_t)control->flush_delay_ms * 1000);
+  }
+  if (mode == flush_hanging) {
+    __atomic_fetch_add(&control->flushes_affected, 1, __ATOMIC_RELAXED);
+    while (control->flush_mode == flush_hanging) usleep(10000);
   }
   return real(fd);
 }

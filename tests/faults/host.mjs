@@ -14,7 +14,7 @@ const RELOADED = /read again/g;
 const ANSWER_MS = 5_000;
 const SHIM_BYTES = 64;
 const SHIM = { clockNs: 0, flushMode: 8, flushDelayMs: 12, flushes: 16, flushesAffected: 24, clockReads: 32 };
-const FLUSH_MODES = { good: 0, failing: 1, slow: 2 };
+const FLUSH_MODES = { good: 0, failing: 1, slow: 2, hanging: 3 };
 const BALLAST = ['ballast', 'ballast2'];
 
 // FS_IOC_SHUTDOWN without a log flush drops all data that was not synced, as a power cut does. A file that is written right
@@ -35,6 +35,21 @@ export async function buildShim(folder) {
   return library;
 }
 
+/** Writes the mode of flushes to the open control file of the preloaded library. */
+export function setFlushes(control, mode, delayMs = 0) {
+  const bytes = Buffer.alloc(8);
+  bytes.writeInt32LE(FLUSH_MODES[mode], 0);
+  bytes.writeInt32LE(delayMs, 4);
+  writeSync(control, bytes, 0, 8, SHIM.flushMode);
+}
+
+/** Makes that file, and returns its descriptor. */
+export function openControl(file) {
+  const control = openSync(file, 'w+');
+  writeSync(control, Buffer.alloc(SHIM_BYTES), 0, SHIM_BYTES, 0);
+  return control;
+}
+
 export class Host extends Node {
   constructor(lab, id, { shim, journal, checker, access, settings, program }) {
     super(lab, id, PORTS.client);
@@ -48,8 +63,7 @@ export class Host extends Node {
     this.unsyncedFile = path.join(place.disk, 'never_synced');
     this.configFile = path.join(lab.folder, `${id}.yaml`);
     this.controlFile = path.join(lab.folder, `${id}.control`);
-    this.control = openSync(this.controlFile, 'w+');
-    writeSync(this.control, Buffer.alloc(SHIM_BYTES), 0, SHIM_BYTES, 0);
+    this.control = openControl(this.controlFile);
     this.starts = 0;
   }
 
@@ -187,10 +201,7 @@ export class Host extends Node {
     this.#write64(SHIM.clockNs, BigInt(Math.round(ms)) * 1_000_000n);
   }
   flush(mode, delayMs = 0) {
-    const bytes = Buffer.alloc(8);
-    bytes.writeInt32LE(FLUSH_MODES[mode], 0);
-    bytes.writeInt32LE(delayMs, 4);
-    writeSync(this.control, bytes, 0, 8, SHIM.flushMode);
+    setFlushes(this.control, mode, delayMs);
   }
   /** The shim's counters: all flushes, failed or slowed flushes, and shifted clock reads. */
   counters() {

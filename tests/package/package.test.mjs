@@ -49,6 +49,21 @@ it('a new installation starts nothing, and its example works at once', async () 
   assert.equal(await inside('ps -o user= -p $(systemctl show -P MainPID inkmesh@ws1)'), 'inkmesh');
 });
 
+it('the watchdog restarts a frozen node', async () => {
+  const timeout = (time) => until(`the watchdog has ${time}`, async () => await inside('systemctl show -P WatchdogUSec inkmesh@ws1') === time);
+  await timeout('30s');
+  await inside(`mkdir /run/systemd/system/inkmesh@.service.d
+    printf '[Service]\\nWatchdogSec=4\\n' >/run/systemd/system/inkmesh@.service.d/short.conf
+    systemctl daemon-reload && systemctl restart inkmesh@ws1`);
+  await timeout('4s');
+  const pid = await pidOf('ws1');
+  await inside(`rm -r /run/systemd/system/inkmesh@.service.d && systemctl daemon-reload && kill -STOP ${pid}`);
+  await restarted('ws1', pid);
+  await ready('http://127.0.0.1:8081');
+  await timeout('30s');
+  assert.equal(await strokes('http://127.0.0.1:8081'), 1);
+});
+
 it('one command enables the nightly backup, whose first run starts at once', async () => {
   await inside('systemd-analyze verify --man=no inkmesh-backup.timer; systemctl enable --now inkmesh-backup.timer');
   await until('the first run has ended', async () => await inside('systemctl show -P ExecMainCode inkmesh-backup') !== '0', undefined, LOOK_EVERY_MS);
@@ -256,6 +271,7 @@ it('an upgrade from the last release, and the return to it, keep the drawings an
   await restarted('ws1', newer);
   await inside('inkmesh status http://127.0.0.1:8081 --wait 55');
   assert.equal(await strokes('http://127.0.0.1:8081'), 2);
+  assert.equal(await inside('systemctl show -P WatchdogUSec inkmesh@ws1'), '0', 'that release feeds no watchdog');
   assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
   await dpkg('--purge inkmesh');
 });

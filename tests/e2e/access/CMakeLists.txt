@@ -1,6 +1,7 @@
 e2e_test(origins)
 e2e_test(tokens LABELS short)
 e2e_test(revocations)
+e2e_test(refusals)
 e2e_test(freezes)
 e2e_test(viewers)
 e2e_test(open_pages)
