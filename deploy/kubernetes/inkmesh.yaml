@@ -56,6 +56,7 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 86400
+          # Fails for a frozen process or main loop. A hanging disk fails only the readiness probe, because a restart would not help.
           livenessProbe:
             httpGet: {path: /healthz, port: admin}
             periodSeconds: 10

@@ -76,9 +76,41 @@ groups:
           summary: "{{ $labels.instance }} could not take its changed settings or certificate"
           description: "It continues with the old ones, and may not start again after a stop."
 
+      # ---- waiting
+      - alert: InkmeshDiskHangs
+        expr: inkmesh_disk_hangs == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} hangs: the node stores no strokes"
+          description: "Its clients use other nodes, if one is healthy. inkmesh status names the disk. Check it, and the kernel's log."
+      - alert: InkmeshDiskSlow
+        expr: inkmesh_disk_slow == 1 or histogram_quantile(0.5, rate(inkmesh_commit_duration_seconds_bucket[5m])) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is slow: the node's clients wait for each acknowledgement"
+          description: "Check its load with iostat -x. Stop other programs that use it, or move the store to a faster disk."
+      - alert: InkmeshAcknowledgementsSlow
+        expr: histogram_quantile(0.9, rate(inkmesh_ack_duration_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenth of the acknowledgements of {{ $labels.instance }} take over a second"
+          description: "The dashboard shows whether commits or the main loop are slow at some node. If neither is, check the network."
+      - alert: InkmeshLoopSlow
+        expr: histogram_quantile(0.99, rate(inkmesh_loop_turn_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The main loop of {{ $labels.instance }} often takes over 100 ms for a turn, and all its clients wait"
+          description: "Check whether its machine swaps, or lacks CPU time."
+
       # ---- strokes
       - alert: InkmeshAcknowledgementsWait
-        expr: min_over_time(inkmesh_acks_waiting[5m]) > 0 and on(instance) rate(inkmesh_committed_strokes_total[5m]) == 0
+        expr: >
+          min_over_time(inkmesh_acks_waiting[5m]) > 0 and on(instance) rate(inkmesh_committed_strokes_total[5m]) == 0
+          unless on(instance) inkmesh_disk_hangs == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -248,3 +280,10 @@ groups:
         annotations:
           summary: "The webhook {{ $labels.webhook }} of {{ $labels.instance }} has failed for {{ $value | humanizeDuration }}"
           description: "No change is lost. inkmesh status names the error. Repair the receiver, or correct the webhook and reload."
+      # A stranger can cause the other reasons, or a user with an old token. So only the dashboard and inkmesh status show those.
+      - alert: InkmeshTokensOfRemovedKey
+        expr: sum by (job) (increase(inkmesh_tokens_refused_total{reason="removed_key"}[10m])) >= 10
+        labels: {severity: critical}
+        annotations:
+          summary: "New tokens are signed with a key that was removed from auth.keys, so their users cannot connect"
+          description: "Give the back end the current key. If it has that, somebody else has the old one."

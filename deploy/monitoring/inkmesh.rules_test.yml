@@ -41,6 +41,65 @@ tests:
               summary: "bad does not reach ws2"
               description: "inkmesh status tells a timeout, a refused connection and a refused key apart, and names the likely cause."
 
+  - name: waiting
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_disk_hangs{instance="bad"}', values: "1x30"}
+      - {series: 'inkmesh_acks_waiting{instance="bad"}', values: "5x30"}
+      - {series: 'inkmesh_committed_strokes_total{instance="bad"}', values: "900x30"}
+      - {series: 'inkmesh_disk_hangs{instance="good"}', values: "0x19 1 0x10"}
+      - {series: 'inkmesh_disk_slow{instance="idle"}', values: "1x30"}
+      - {series: 'inkmesh_disk_slow{instance="good"}', values: "0x18 1 1 0x10"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="bad",le="0.1"}', values: "0+0x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="bad",le="1"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="bad",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="bad",le="+Inf"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="good",le="0.1"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="good",le="1"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="good",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_commit_duration_seconds_bucket{instance="good",le="+Inf"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="bad",le="0.1"}', values: "0+0x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="bad",le="1"}', values: "0+0x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="bad",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="bad",le="+Inf"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="good",le="0.1"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="good",le="1"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="good",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_ack_duration_seconds_bucket{instance="good",le="+Inf"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="bad",le="0.1"}', values: "0+0x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="bad",le="1"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="bad",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="bad",le="+Inf"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="good",le="0.1"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="good",le="1"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="good",le="2.5"}', values: "0+100x30"}
+      - {series: 'inkmesh_loop_turn_duration_seconds_bucket{instance="good",le="+Inf"}', values: "0+100x30"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="InkmeshDiskHangs",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshDiskSlow",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshDiskSlow",instance="idle"}', value: 1}
+          - {labels: '{alertname="InkmeshAcknowledgementsSlow",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshLoopSlow",instance="bad"}', value: 1}
+
+  - name: tokens
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_tokens_refused_total{job="bad",instance="ws1",reason="removed_key"}', values: "0+5x30"}
+      - {series: 'inkmesh_tokens_refused_total{job="good",instance="ws1",reason="removed_key"}', values: "0x15 2x15"}
+      - {series: 'inkmesh_tokens_refused_total{job="good",instance="ws1",reason="missing"}', values: "0+9000x30"}
+      - {series: 'inkmesh_tokens_refused_total{job="good",instance="ws1",reason="malformed"}', values: "0+9000x30"}
+      - {series: 'inkmesh_tokens_refused_total{job="good",instance="ws1",reason="signature"}', values: "0+9000x30"}
+      - {series: 'inkmesh_tokens_refused_total{job="good",instance="ws1",reason="expired"}', values: "0+9000x30"}
+      - {series: 'inkmesh_refusals_total{job="good",instance="ws1",request="http",reason="unauthorized"}', values: "0+36000x30"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="InkmeshTokensOfRemovedKey",job="bad"}', value: 1}
+
   - name: strokes
     interval: 1m
     input_series:
