@@ -17,7 +17,7 @@ const Channel kDrawing = "drawing_abc123";
 
 class HangingDisks : public testing::Test {
  protected:
-  explicit HangingDisks(unsigned nodes = 3) : scene_(nodes == 1 ? calm(1, 1, 1) : calm(nodes, 2, 2)) {
+  explicit HangingDisks(const Options& options = calm(3, 2, 2)) : scene_(options) {
     ann_.set_stay(true);
   }
 
@@ -148,8 +148,16 @@ TEST_F(HangingDisks, ANodeThatWasPausedDuringCommitsDoesNotBlameItsDisk) {
   }
 }
 
+constexpr unsigned kLargeBytes = 30'000;
+
+Options alone_with_large_strokes() {
+  Options options = calm(1, 1, 1);
+  options.data_bytes_max = kLargeBytes;
+  return options;
+}
+
 struct HangingDiskAlone : HangingDisks {
-  HangingDiskAlone() : HangingDisks(1) {}
+  HangingDiskAlone() : HangingDisks(alone_with_large_strokes()) {}
 };
 
 TEST_F(HangingDiskAlone, TheNodeKeepsItsClientsAndGoesOnReadingThem) {
@@ -157,7 +165,7 @@ TEST_F(HangingDiskAlone, TheNodeKeepsItsClientsAndGoesOnReadingThem) {
   node(0).disk().hang(true);
   // Their first ops cannot be looked up, so they pile up.
   for (int i = 0; i < 50; ++i)
-    scene_.world.client("author" + std::to_string(i), 0).publish(kDrawing, 30'000);
+    scene_.world.client("author" + std::to_string(i), 0).publish(kDrawing, kLargeBytes);
   draw(10_s);
   EXPECT_EQ(state(0), State::hanging);
   EXPECT_TRUE(node(0).core().status().ready);
