@@ -94,7 +94,7 @@ The command keeps your edits, and can be repeated after any failure.
 inline constexpr const char* kApplyHelp = R"(Install the folder of 'inkmesh init' on all machines
 
 Logs in to each machine with ssh, shows its plan, and installs your edits of FOLDER/cluster.yaml, haproxy.cfg and
-token.secret in the right order. It waits until the nodes use them, restarts those that need it in turn, and retires
+token.secret in the right order. It waits until the nodes use them, restarts them in turn for new settings or a new program, and retires
 removed servers. The plan has every changed setting and every step. The command asks before it loses data, opens access
 or lowers fault tolerance, and refuses a change that would stop people from drawing. It can be repeated after any failure.
 
@@ -133,8 +133,9 @@ between nodes are encrypted, and no other process can join the cluster.
 inline constexpr const char* kRestartHelp = R"(Restart the node of this server when all other nodes are up
 
 For the service inkmesh@NODE, as root. Run it on all servers at once: their nodes restart one after the other. The command
-waits for the node's turn, and until all other nodes accept clients. It restarts nothing if the cluster file has a mistake.
-An upgrade of the Debian package does the same in the background (systemctl status 'inkmesh-restart@*').
+waits for the node's turn, and until all other nodes accept clients and are in step. It restarts nothing if the cluster file
+has a mistake. An upgrade of the Debian package does the same in the background (systemctl status 'inkmesh-restart@*'),
+and 'inkmesh apply' does it for all nodes whose program or settings have changed.
 
   inkmesh restart ws1
 )";

@@ -242,9 +242,8 @@ void describe_keygen(CLI::App& command, KeygenArguments& arguments) {
 void describe_restart(CLI::App& command, RestartArguments& arguments) {
   add(command, "NODE", arguments.node, "The node's id, as in inkmesh@ws1", "")->required();
   add(command, "--turn", arguments.turn_s,
-      "Seconds between two nodes, the same on all servers. Their clocks must differ by less", "SECONDS")
-      ->check(number_of("seconds", 10, 3'600))
-      ->capture_default_str();
+      "Seconds between two nodes, the same on all servers [6; 130 if the node hides its status]", "SECONDS")
+      ->check(number_of("seconds", 6, 3'600));
   add(command, "--give-up", arguments.patience_h, "Hours after which the command gives up", "HOURS")
       ->check(number_of("hours", 0, 1'000))
       ->capture_default_str();

@@ -1,18 +1,19 @@
-// inkmesh restart: restarts the service of a node when it is this node's turn and all other nodes take clients.
+// inkmesh restart: restarts the service of a node when it is this node's turn and all other nodes are in step.
 //
-// Several servers may begin at the same moment, and the commands exchange
-// no messages. The cluster file gives them the same sorted list of nodes, and time is cut into turns: the first node may
-// restart only when turn 0, n, 2n ... begins, the second one when turn 1, n + 1, 2n + 1 ... begins.
+// Several servers may begin at the same moment, and the commands exchange no messages, because the running nodes may be of an earlier release.
+// The cluster file gives them the same sorted list of nodes, and time is cut into turns: the first node may restart only when turn 0, n, 2n ...
+// begins, the second one when turn 1, n + 1, 2n + 1 ... begins. All use the clock of the first node, whose offset each node measures. So a turn
+// only has to last until the next command can see that a node is stopping.
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <fstream>
-#include <future>
 #include <iomanip>
 #include <iostream>
 #include <optional>
@@ -22,33 +23,28 @@
 #include <thread>
 #include <vector>
 
-#include "access/node_key.h"
-#include "access/tls.h"
-#include "base/cluster_config.h"
 #include "base/journal.h"
-#include "cli/admin/check_files.h"
+#include "cli/admin/node_asker.h"
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
-#include "cli/common/node_client.h"
 #include "cli/common/service.h"
-#include "cli/common/usage_error.h"
-#include "config/config_values.h"
-#include "config/config_yaml.h"
 
 namespace inkmesh::cli {
 namespace {
 
+using std::chrono::milliseconds;
 using std::chrono::seconds;
 using WallClock = std::chrono::system_clock;
 
-constexpr seconds kNodeTimeout{2};
-/// The other nodes are asked twice, this long apart: a node that fails again and again is not up both times.
-constexpr seconds kAskAgain{3};
-/// A restart begins so long after its turn at the latest. The rest of the turn is for clocks that differ.
-constexpr seconds kBeginWithin{8};
-/// How long after the restart the node may be without clients.
-constexpr seconds kReadyWithin{300};
-constexpr std::size_t kAskedAtOnce = 16;
+/// For each NodeAsker::kAskedAtOnce nodes. A restart begins within the first third, and a node may report `ready` for another 2 s.
+constexpr seconds kShortTurn{6};
+/// If the clocks are unknown. A node whose clock is more than 60 s off the median accepts no clients, so these turns cannot overlap.
+constexpr seconds kLongTurn{130};
+constexpr seconds kBeginWithinMax{8};
+/// The nodes are also asked this long before the turn: a node that fails again and again does not have the same process both times.
+constexpr seconds kAskBefore{2};
+/// How long after the restart the node may be behind.
+constexpr seconds kBackWithin{300};
 
 void say(const std::string& text, Severity severity = Severity::info) {
   std::cerr << journal_prefix(severity) << text << std::endl;
@@ -93,133 +89,41 @@ Process process_of(pid_t pid) {
   return process;
 }
 
-/// Asks the nodes of a cluster whether they take clients, from a server on which one of them runs.
-class Cluster {
- public:
-  /// Reads everything that the restarted node will read. Throws if there is a mistake.
-  explicit Cluster(const Process& process) : config_(config::load_cluster(process.config)) {
-    if (find_node(config_.nodes, process.node) == nullptr) {
-      throw std::runtime_error(process.node +
-                               " is not in the cluster file any more, and was not restarted. Let it hand off its " +
-                               "strokes before you stop it: systemctl reload inkmesh@" + process.node);
-    }
-    const NodeSettings& self = node_settings(config_, process.node);
-    self_ = static_cast<std::size_t>(&self - config_.nodes.data());
-    const FileFindings files = check_files(config_, self.id);
-    if (!files.mistakes.empty()) throw UsageError(files.mistakes.front());
-    if (self.keys.empty()) return;
-    own_key_.emplace(access::NodeKey::load_own(config_, self));
-    link_tls_.emplace(*own_key_, [](const std::string&) { return true; });
-  }
+/// The next turn of this server's node.
+struct Turn {
+  milliseconds length;
+  WallClock::time_point begin;  ///< by this machine's clock; at least kAskBefore from now
 
-  /// The place of this server's node in the sorted list.
-  std::size_t self() const {
-    return self_;
+  WallClock::time_point latest_restart() const {
+    return begin + std::min<milliseconds>(length / 3, kBeginWithinMax);
   }
-  std::size_t size() const {
-    return config_.nodes.size();
-  }
-
-  /// Why this server's node takes no clients; empty if it does.
-  std::string why_self_away() const {
-    return why_away(config_.nodes[self_]);
-  }
-
-  /// The same for the other nodes, until one is found. If this server's node runs and takes no clients, its restart sends nobody
-  /// away. Then the others need only run: two full nodes would otherwise wait for each other.
-  std::string why_others_away() const {
-    const bool need_only_run = !why_not_ready(config_.nodes[self_]).value_or("").empty();
-    for (std::size_t begin = 0; begin < size(); begin += kAskedAtOnce) {
-      std::vector<std::future<std::string>> answers;
-      for (std::size_t i = begin; i < std::min(size(), begin + kAskedAtOnce); ++i) {
-        const auto ask = [this, i, need_only_run] {
-          return i == self_ ? std::string() : why_away(config_.nodes[i], need_only_run);
-        };
-        answers.push_back(std::async(std::launch::async, ask));
-      }
-      std::string found;
-      for (std::future<std::string>& answer : answers) {
-        if (std::string why = answer.get(); found.empty()) found = std::move(why);
-      }
-      if (!found.empty()) return found;
-    }
-    return {};
-  }
-
- private:
-  std::string why_away(const NodeSettings& node, bool need_only_run = false) const {
-    const auto answer = why_not_ready(node);
-    if (answer && need_only_run) return {};
-    // A firewall may keep other servers from the client address, but not from the mesh address.
-    const std::string why = answer ? *answer : why_silent(node);
-    return why.empty() ? why : node.id + " accepts no clients (" + why + ")";
-  }
-
-  /// A process listens at the mesh address once its store is open. It must have the node's key.
-  std::string why_silent(const NodeSettings& node) const {
-    try {
-      const std::string key = key_at(mesh_address_of(node), link_tls_ ? &*link_tls_ : nullptr, kNodeTimeout);
-      const bool is_right = !link_tls_ || std::find(node.keys.begin(), node.keys.end(), key) != node.keys.end();
-      return is_right ? "" : "a process with the key " + key + " answers at its mesh address";
-    } catch (const std::runtime_error& error) {
-      return error.what();
-    }
-  }
-
-  /// A server may not reach itself under the address that others use.
-  Address mesh_address_of(const NodeSettings& node) const {
-    if (&node != &config_.nodes[self_]) return node.mesh.advertise;
-    const Address& own = node.mesh.listen;
-    if (!config::is_wildcard(own)) return own;
-    return {own.host == "::" ? "::1" : "127.0.0.1", own.port};
-  }
-
-  /// The answer of /readyz: empty if the node takes clients. Nothing if no address leads to the node.
-  std::optional<std::string> why_not_ready(const NodeSettings& node) const {
-    for (const NodeUrl& url : places_of(node)) {
-      try {
-        const HttpAnswer status = http_get(url, "/status", kNodeTimeout);
-        const auto answer = slice_object(status.body);
-        if (!answer || answer->text("node") != node.id) continue;
-        const HttpAnswer ready = http_get(url, "/readyz", kNodeTimeout);
-        return ready.status == 200 ? std::string() : "/readyz says " + ready.body;
-      } catch (const std::runtime_error&) {
-        continue;  // another address may work
-      }
-    }
-    return std::nullopt;
-  }
-
-  /// Where the node itself may answer, and no load balancer.
-  std::vector<NodeUrl> places_of(const NodeSettings& node) const {
-    std::vector<NodeUrl> places;
-    if (node.admin) places.emplace_back(*node.admin);
-    const bool tls = config_.tls.has_value();
-    const Address& listen = node.client.listen;
-    places.emplace_back(config::is_wildcard(listen) ? Address{mesh_address_of(node).host, listen.port} : listen, tls);
-    if (node.client_url.empty()) places.emplace_back(node.client.advertise, tls);
-    // Names and dates in certificates do not matter here: the address is often another one than clients use.
-    for (NodeUrl& place : places)
-      place.any_certificate = true;
-    return places;
-  }
-
-  ClusterConfig config_;
-  std::size_t self_ = 0;
-  std::optional<access::NodeKey> own_key_;
-  std::optional<access::LinkTls> link_tls_;  ///< nothing: links are not encrypted
 };
 
-/// How long ago this node's last turn has begun.
-seconds since_turn(const Cluster& cluster, seconds turn) {
-  const auto now = std::chrono::floor<seconds>(WallClock::now().time_since_epoch());
-  return (now - turn * static_cast<int>(cluster.self())) % (turn * static_cast<int>(cluster.size()));
+/// How far the first node's clock is ahead of this machine's. Nothing: this server's node does not tell.
+std::optional<milliseconds> clock_offset(NodeAsker& nodes) {
+  const NodeView own = nodes.ask_self();
+  if (!own.status) return std::nullopt;
+  for (const JsonObject& peer : own.status->objects("peers")) {
+    if (peer.text("id") == nodes.first())
+      return milliseconds(std::strtoll(std::string(peer.raw("clock_offset_ms")).c_str(), nullptr, 10));
+  }
+  return milliseconds(0);
 }
 
-/// The time of day when this node's next turn begins.
-std::string next_turn(const Cluster& cluster, seconds turn) {
-  const seconds wait = turn * static_cast<int>(cluster.size()) - since_turn(cluster, turn);
-  const std::time_t time = WallClock::to_time_t(WallClock::now() + wait);
+/// `given`: 0 for the default length.
+Turn next_turn(NodeAsker& nodes, seconds given) {
+  const std::optional<milliseconds> offset = clock_offset(nodes);
+  const auto count = static_cast<int>(nodes.size());
+  const int rounds = (count - 1) / static_cast<int>(NodeAsker::kAskedAtOnce) + 1;
+  const milliseconds length = given.count() != 0 ? given : offset ? kShortTurn * rounds : kLongTurn;
+  const auto earliest = std::chrono::floor<milliseconds>(WallClock::now() + kAskBefore);
+  const milliseconds common = earliest.time_since_epoch() + offset.value_or(milliseconds(0));
+  const milliseconds since = (common - length * static_cast<int>(nodes.self())) % (length * count);
+  return {length, earliest + (length * count - since)};
+}
+
+std::string time_of_day(WallClock::time_point moment) {
+  const std::time_t time = WallClock::to_time_t(moment);
   std::tm local{};
   ::localtime_r(&time, &local);
   std::ostringstream text;
@@ -227,42 +131,62 @@ std::string next_turn(const Cluster& cluster, seconds turn) {
   return text.str();
 }
 
-/// Asks twice. The result is that of Cluster::why_others_away().
-std::string why_not_now(const Cluster& cluster) {
-  std::string why = cluster.why_others_away();
-  if (!why.empty()) return why;
-  std::this_thread::sleep_for(kAskAgain);
-  return cluster.why_others_away();
+/// False: the process has ended, or the clock was set back.
+bool sleep_while_running(const Process& process, WallClock::time_point end) {
+  const auto limit = std::chrono::steady_clock::now() + (end - WallClock::now()) + seconds(1);
+  while (process.runs() && std::chrono::steady_clock::now() < limit) {
+    const auto left = end - WallClock::now();
+    if (left.count() <= 0) return true;
+    std::this_thread::sleep_for(std::min<WallClock::duration>(left, seconds(1)));
+  }
+  return false;
+}
+
+/// Waits for the next turn. Returns why the node may not restart in it; empty: now it may.
+std::string use_turn(const Process& process, const Turn& turn) {
+  constexpr const char* missed = "its turn was missed";
+  if (!sleep_while_running(process, turn.begin - kAskBefore)) return missed;
+  // The file may change while the command waits.
+  NodeAsker nodes(process.config, process.node);
+  const std::vector<NodeView> before = nodes.ask_all();
+  if (!sleep_while_running(process, turn.begin)) return missed;
+  std::vector<NodeView> views = nodes.ask_all();
+  NodeView& own = views[nodes.self()];
+  // The process runs, and may serve clients at other addresses than the file has.
+  if (!own.runs) own = {own.id, true};
+  if (std::string why = why_no_restart(own, views); !why.empty()) return why;
+  const auto epoch_of = [](const NodeView& node) { return node.status ? node.status->text("epoch") : ""; };
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    if (i != nodes.self() && (!before[i].runs || epoch_of(before[i]) != epoch_of(views[i])))
+      return views[i].id + " has only just started";
+  }
+  if (WallClock::now() <= turn.latest_restart()) return {};
+  return "the nodes have answered too slowly for turns of " + std::to_string(turn.length / seconds(1)) +
+         " s, which --turn extends";
 }
 
 /// Waits for the moment of the restart. False: the process has ended in the meantime.
-bool wait_for_turn(const Process& process, seconds turn, seconds patience) {
+bool wait_for_turn(const Process& process, seconds length, seconds patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience;
-  std::string told = "nothing yet";
-  while (process.runs()) {
-    // The file may change while the command waits.
-    const Cluster cluster(process);
-    if (cluster.size() == 1) return true;
-    std::string why;
-    if (since_turn(cluster, turn) <= kBeginWithin - kAskAgain) {
-      why = why_not_now(cluster);
-      if (why.empty() && since_turn(cluster, turn) <= kBeginWithin) return process.runs();
-      if (std::chrono::steady_clock::now() > deadline) {
-        throw std::runtime_error(
-            process.node + " was not restarted and runs as before: " + why +
-            ". Repair that node. If it is permanently lost, remove it from the cluster file. To restart " +
-            process.node + " all the same: systemctl restart inkmesh@" + process.node);
-      }
-    }
+  std::optional<std::string> told;
+  for (std::string why; process.runs();) {
+    NodeAsker nodes(process.config, process.node);
+    if (nodes.size() == 1) return true;
+    const Turn turn = next_turn(nodes, length);
     if (why != told) {
       say((why.empty() ? "" : process.node + " is not restarted now: " + why + ". ") + "The next turn of " +
-              process.node + " is at " + next_turn(cluster, turn),
+              process.node + " is at " + time_of_day(turn.begin),
           why.empty() ? Severity::info : Severity::warning);
       told = why;
     }
-    do {
-      std::this_thread::sleep_for(seconds(1));
-    } while (process.runs() && since_turn(cluster, turn) > kBeginWithin - kAskAgain);
+    why = use_turn(process, turn);
+    if (why.empty() || !process.runs()) return process.runs();
+    if (std::chrono::steady_clock::now() > deadline) {
+      throw std::runtime_error(
+          process.node + " was not restarted and runs as before: " + why +
+          ". Repair that node. If it is permanently lost, remove it from the cluster file. To restart " + process.node +
+          " all the same: systemctl restart inkmesh@" + process.node);
+    }
   }
   return false;
 }
@@ -276,8 +200,6 @@ int run_restart(const RestartArguments& arguments) {
     say(service.unit() + " does not run, so there is nothing to restart");
     return kOk;
   }
-  // A node may end while it is asked.
-  std::signal(SIGPIPE, SIG_IGN);
   const Process process = process_of(pid);
   if (!wait_for_turn(process, seconds(arguments.turn_s), std::chrono::hours(arguments.patience_h)) ||
       service.main_pid() != pid) {
@@ -286,18 +208,17 @@ int run_restart(const RestartArguments& arguments) {
   }
   say("restarting " + service.unit());
   service.restart();
-  const Cluster cluster(process);
-  std::string why;
-  for (seconds waited{0}; waited < kReadyWithin; ++waited) {
-    why = cluster.why_self_away();
-    if (why.empty()) {
-      say(process.node + " was restarted and accepts clients");
-      return kOk;
-    }
-    std::this_thread::sleep_for(seconds(1));
+  NodeAsker nodes(process.config, process.node);
+  const auto deadline = std::chrono::steady_clock::now() + kBackWithin;
+  for (;; std::this_thread::sleep_for(milliseconds(500))) {
+    const std::vector<NodeView> views = nodes.ask_all();
+    const std::string why = why_behind(views[nodes.self()], views);
+    if (why.empty()) break;
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    throw std::runtime_error(why + ", so the other nodes do not restart. Its log: journalctl -u " + service.unit());
   }
-  throw std::runtime_error(why + ", and the other nodes do not restart until it does. Its log: journalctl -u " +
-                           service.unit());
+  say(process.node + " was restarted and accepts clients");
+  return kOk;
 }
 
 }  // namespace inkmesh::cli

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "base/cluster_config.h"
+#include "cli/admin/restart_rule.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli::setup {
@@ -122,17 +123,20 @@ ApplyPlan plan_changes(const WantedState& wanted, const FactsByHost& facts) {
   return Planner(wanted, facts).run();
 }
 
-bool is_in_step(const NodeStatus& status, const std::set<NodeId>& listed) {
+bool uses_folder(const NodeStatus& status, const std::set<NodeId>& listed) {
   std::set<NodeId> in_use;
   for (const JsonObject& node : status.objects("nodes"))
     in_use.insert(node.text("id"));
-  const std::vector<JsonObject> peers = status.objects("peers");
-  const auto is_behind = [&listed](const JsonObject& peer) {
-    return listed.count(peer.text("id")) != 0 && (peer.text("state") != "up" || !peer.flag("handed_over"));
-  };
-  return in_use == listed && status.flag("ready") && !status.flag("needs_resync") &&
-         !status.flag("cluster_files_differ") && status.object("list_change").text("stage") == "none" &&
-         status.text("reload_failure").empty() && std::none_of(peers.begin(), peers.end(), is_behind);
+  return in_use == listed && !status.flag("cluster_files_differ") &&
+         status.object("list_change").text("stage") == "none" && status.text("reload_failure").empty();
+}
+
+std::vector<std::string> reasons_to_restart(const NodeStatus& status) {
+  std::vector<std::string> reasons = awaiting_restart(status);
+  const std::string stage = status.object("list_change").text("stage");
+  if (stage == "left" || stage == "dropped" || !status.texts("removed_by").empty())
+    reasons.emplace_back("its cancelled removal");
+  return reasons;
 }
 
 bool is_moving_strokes(const NodeStatus& status) {

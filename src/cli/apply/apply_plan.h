@@ -34,9 +34,11 @@ struct ApplyPlan {
 /// Throws UsageError for a change that the cluster cannot make in one step, and std::runtime_error if a new machine does not answer.
 ApplyPlan plan_changes(const WantedState& wanted, const FactsByHost& facts);
 
-/// The node uses the node list `listed`, accepts clients, and is in step with all its peers. Problems that no change of the folder causes,
-/// such as a disk that fills, do not count.
-bool is_in_step(const NodeStatus& status, const std::set<NodeId>& listed);
+/// The node has loaded its cluster file, and uses the node list `listed`.
+bool uses_folder(const NodeStatus& status, const std::set<NodeId>& listed);
+
+/// Why a node that the cluster file lists must restart. Empty: it need not.
+std::vector<std::string> reasons_to_restart(const NodeStatus& status);
 
 /// It hands off or fetches strokes, which can take hours.
 bool is_moving_strokes(const NodeStatus& status);

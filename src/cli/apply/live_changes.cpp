@@ -7,6 +7,7 @@
 #include "base/cluster_config.h"
 #include "base/size_text.h"
 #include "base/text.h"
+#include "cli/admin/restart_rule.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
 #include "config/reload.h"
@@ -247,12 +248,10 @@ std::vector<std::string> restart_reasons(const MachineFacts& machine, const Node
   if (!written.storage.relative_path.empty()) written.storage.path = written.storage.relative_path;
   const std::vector<std::string> of_change = node::compare(*machine.installed(), written, node).needs_restart;
   std::set<std::string> reasons(of_change.begin(), of_change.end());
+  if (machine.outdated.count(node) != 0) reasons.insert(kProgramReason);
   if (const NodeStatus* const status = machine.status_of(node)) {
-    for (const std::string& pending : status->texts("needs_restart"))
-      reasons.insert(pending);
-    const std::string stage = status->object("list_change").text("stage");
-    if (stage == "left" || stage == "dropped" || !status->texts("removed_by").empty())
-      reasons.insert("its cancelled removal");
+    for (std::string& pending : reasons_to_restart(*status))
+      reasons.insert(std::move(pending));
   }
   return {reasons.begin(), reasons.end()};
 }

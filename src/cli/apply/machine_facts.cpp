@@ -44,6 +44,7 @@ MachineFacts MachineFacts::parse(const std::string& output) {
     if (words[0] == "cluster") facts.cluster = cluster_in(decoded(words[1]));
     if (words[0] == "store") facts.stores.insert(decoded(words[1]));
     if (words[0] == "running") facts.running.insert(words[1]);
+    if (words[0] == "replaced") facts.outdated.insert(words[1]);
     if (words[0] != "status") continue;
     if (const auto status = NodeStatus::parse(decoded(words[1]))) facts.statuses.emplace(status->id(), *status);
   }

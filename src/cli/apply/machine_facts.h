@@ -42,6 +42,7 @@ struct MachineFacts {
   // From inspection_script().
   std::set<std::string> stores = {};           ///< the folders that have a store
   std::set<NodeId> running = {};               ///< their services are active
+  std::set<NodeId> outdated = {};              ///< they run another program than is installed
   std::map<NodeId, NodeStatus> statuses = {};  ///< of those that have answered
 };
 

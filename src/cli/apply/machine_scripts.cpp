@@ -5,12 +5,28 @@
 #include "access/encoding.h"
 #include "base/cluster_config.h"
 #include "base/text.h"
+#include "cli/admin/node_asker.h"
+#include "cli/common/cluster_folder.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/subprocess.h"
 #include "cli/init/setup.h"
-#include "config/config_values.h"
 
 namespace inkmesh::cli::setup {
+namespace {
+
+/// A shell function that fails unless the node runs. It checks the program itself, because nodes of 1.0.0 do not.
+constexpr const char* kServiceFacts = R"sh(service_facts() {
+  systemctl --quiet is-active "inkmesh@$1" || return 1
+  echo "running $1"
+  case $(readlink "/proc/$(systemctl show --property=MainPID --value "inkmesh@$1")/exe") in *' (deleted)') echo "replaced $1" ;; esac
+}
+)sh";
+
+std::string local_url(const Address& listen) {
+  return "http://" + format_address(on_this_machine(listen));
+}
+
+}  // namespace
 
 std::string with_arguments(const std::vector<std::string>& arguments, const char* script) {
   std::string text = "set --";
@@ -42,11 +58,10 @@ cd /run/inkmesh-apply
 
 std::string inspection_script(const MachineFacts& machine, const std::vector<NodeId>& nodes,
                               const ClusterConfig& cluster) {
-  std::string script = R"sh(cd /var/lib/inkmesh 2>/dev/null || exit 0
+  std::string script = std::string(kServiceFacts) + R"sh(cd /var/lib/inkmesh 2>/dev/null || exit 0
 store() { [ ! -e "$1/data.mdb" ] || echo "store $(printf %s "$1" | base64 -w0)"; }
 state() {
-  systemctl --quiet is-active "inkmesh@$1" || return 0
-  echo "running $1"
+  service_facts "$1" || return 0
   [ -z "$2" ] || echo "status $(no_proxy='*' inkmesh status "$2" --json 2>/dev/null | base64 -w0)"
 }
 )sh";
@@ -55,22 +70,26 @@ state() {
     if (machine.installed() == nullptr) continue;
     const NodeSettings* const own = find_node(machine.installed()->nodes, node);
     script += "store " + shell_quoted(store_path(*machine.installed(), node)) + "\n";
-    script += "state " + shell_quoted(node) + " " + shell_quoted(own != nullptr ? local_url(*own) : "") + "\n";
+    script += "state " + shell_quoted(node) + " " +
+              shell_quoted(own != nullptr ? local_url(own->admin.value_or(own->client.listen)) : "") + "\n";
   }
   return script;
 }
 
 std::string token_preamble(const Folder& folder, ClusterConfig cluster) {
   if (!cluster.auth) return {};
-  for (TokenKeySettings& key : cluster.auth->keys)
-    key.file = folder.path(std::filesystem::path(key.file).filename());
+  use_keys_in(folder.path(""), cluster);
   return "export INKMESH_TOKEN=" + shell_quoted(own_admin_token(cluster)) + "\n";
 }
 
-std::string local_url(const NodeSettings& node) {
-  Address address = node.admin.value_or(node.client.listen);
-  if (config::is_wildcard(address)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
-  return "http://" + format_address(address);
+std::string watch_script(const NodeSettings& node) {
+  const auto status_at = [](const Address& listen) {
+    return "no_proxy='*' inkmesh status " + shell_quoted(local_url(listen)) + " --json";
+  };
+  return with_arguments({node.id}, kServiceFacts) + R"sh(service_facts "$1"
+! systemctl --quiet is-active "inkmesh-restart@$1" || echo "waiting $1"
+)sh" + (node.admin ? status_at(*node.admin) + " 2>/dev/null || " : "") +
+         status_at(node.client.listen);
 }
 
 }  // namespace inkmesh::cli::setup

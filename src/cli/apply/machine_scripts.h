@@ -21,7 +21,8 @@ std::string inspection_script(const MachineFacts& machine, const std::vector<Nod
 /// Lines that set INKMESH_TOKEN. A server that leaves does not get a new secret, so it could sign no valid token itself.
 std::string token_preamble(const Folder& folder, ClusterConfig cluster);
 
-/// Where a node gives its status on its own server.
-std::string local_url(const NodeSettings& node);
+/// Prints the lines "running", "replaced" (its program) and "waiting" (for its turn after an upgrade) if they hold, and then the node's status.
+/// A node whose admin address has changed still answers at its client address.
+std::string watch_script(const NodeSettings& node);
 
 }  // namespace inkmesh::cli::setup

@@ -1,4 +1,4 @@
-// Waits until the nodes use a folder that was installed, and restarts those that need it, one at a time.
+// Waits until the nodes use a folder that was installed, and restarts those whose settings or program need it, one at a time.
 #pragma once
 
 #include <string>

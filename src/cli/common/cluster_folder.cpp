@@ -72,12 +72,15 @@ bool is_cluster_folder(const Path& path) {
          !path_exists(path / "install");
 }
 
+void use_keys_in(const Path& folder, ClusterConfig& cluster) {
+  if (!cluster.auth) return;
+  for (TokenKeySettings& key : cluster.auth->keys)
+    key.file = folder / Path(key.file).filename();
+}
+
 OwnCluster read_cluster_folder(const Path& folder) {
   OwnCluster own{folder, config::load_cluster(folder / "cluster.yaml"), true};
-  if (!own.config.auth) return own;
-  // The file's own paths may lead to the secrets of another cluster, of which this machine is a server.
-  for (TokenKeySettings& key : own.config.auth->keys)
-    key.file = folder / Path(key.file).filename();
+  use_keys_in(folder, own.config);
   return own;
 }
 

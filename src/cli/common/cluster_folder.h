@@ -20,6 +20,9 @@ struct OwnCluster {
 /// True for the top of a folder of `inkmesh init`, whatever its name.
 bool is_cluster_folder(const std::filesystem::path& path);
 
+/// Points the token keys at a folder's copies. The file's own paths may lead to the secrets of another cluster, of which this machine is a server.
+void use_keys_in(const std::filesystem::path& folder, ClusterConfig& cluster);
+
 /// Throws config::ConfigError.
 OwnCluster read_cluster_folder(const std::filesystem::path& folder);
 

@@ -103,10 +103,8 @@ struct RevokeArguments {
 };
 
 struct RestartArguments {
-  std::string node;  ///< the instance of the systemd service
-  /// Time between the restarts of two nodes. A node whose clock is more than 60 s off the median takes no clients. So the
-  /// clocks of two nodes that take clients are at most 120 s apart, and turns of 130 s do not overlap.
-  std::uint32_t turn_s = 130;
+  std::string node;               ///< the instance of the systemd service
+  std::uint32_t turn_s = 0;       ///< between the restarts of two nodes; 0: the command chooses
   std::uint32_t patience_h = 24;  ///< after this time the command gives up
 };
 

@@ -118,7 +118,7 @@ TEST(MachineFacts, TellNatFromASecondAddress) {
 
 TEST(ApplyWait, OnlyWhatAChangeCausesCounts) {
   const auto holds = [](const std::string& more) {
-    return is_in_step(
+    return uses_folder(
         NodeStatus::parse(R"({"ready":true,"nodes":[{"id":"ws1"},{"id":"ws2"}],"list_change":{"stage":"none"},)"
                           R"("peers":[{"id":"ws2","state":"up","handed_over":true}],)" +
                           more + "}")
@@ -126,9 +126,8 @@ TEST(ApplyWait, OnlyWhatAChangeCausesCounts) {
         {"ws1", "ws2"});
   };
   EXPECT_TRUE(holds(R"("problems":["The store of ws1 is 85 % full."])"));
-  for (const char* const more :
-       {R"("ready":false)", R"("needs_resync":true)", R"("nodes":[{"id":"ws1"}])", R"("list_change":{"stage":"moved"})",
-        R"("reload_failure":"line 3")", R"("peers":[{"id":"ws2","state":"up"}])"})
+  for (const char* const more : {R"("nodes":[{"id":"ws1"}])", R"("list_change":{"stage":"moved"})",
+                                 R"("reload_failure":"line 3")", R"("cluster_files_differ":true)"})
     EXPECT_FALSE(holds(more)) << more;
 }
 

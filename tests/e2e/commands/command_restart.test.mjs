@@ -33,7 +33,7 @@ it('a node is not restarted while another one is down, and the command ends when
   const [node, other] = cluster.nodes;
   await other.kill();
   const { env, hasRestarted } = await systemctl(cluster, node.pid);
-  const command = new Child(inkmesh, ['restart', 'ws1', '--turn', '10'], { env });
+  const command = new Child(inkmesh, ['restart', 'ws1'], { env });
   t.after(() => command.stop());
   await until('it says why it waits', () => /ws1 is not restarted now: .*ws2.*The next turn of ws1 is at \d\d:\d\d:\d\d/.test(command.stderr));
   await node.kill();
@@ -57,15 +57,16 @@ it('neither another program nor a node that has left the cluster file is restart
   }
 });
 
-it('a peer whose client port cannot be reached counts as running only if it proves its key on the mesh port', async (t) => {
+it('if no client port can be reached, a peer counts as running only if it proves its key on the mesh port', async (t) => {
   const cluster = await Cluster.start({ nodes: 2 });
   t.after(() => cluster.stop());
   const [node, other] = cluster.nodes;
-  const blocked = (await readFile(cluster.configFile, 'utf8')).replace(`:${other.port}\n`, `:${await freePort()}\n`);
+  let blocked = await readFile(cluster.configFile, 'utf8');
+  for (const { port } of cluster.nodes) blocked = blocked.replace(`:${port}\n`, `:${await freePort()}\n`);
   const { env, hasRestarted } = await systemctl(cluster, node.pid);
   async function restartWith(file) {
     await writeFile(cluster.configFile, file);
-    const command = new Child(inkmesh, ['restart', 'ws1', '--turn', '10'], { env });
+    const command = new Child(inkmesh, ['restart', 'ws1', '--turn', '6'], { env });
     t.after(() => command.stop());
     return command;
   }

@@ -147,7 +147,7 @@ describe('both homes of a drawing are full', () => {
     const script = `#!/bin/sh\n[ "$1" = show ] && echo ${homes[0].pid}\n`;
     await writeFile(path.join(cluster.folder, 'systemctl'), script, { mode: 0o755 });
     const env = { PATH: `${cluster.folder}:${process.env.PATH}` };
-    const { stderr } = await run(inkmesh, ['restart', homes[0].id, '--turn', '10'], { env, timeoutMs: 160_000 }); // its turn comes every 30 s
+    const { stderr } = await run(inkmesh, ['restart', homes[0].id], { env, timeoutMs: 160_000 }); // its turn comes every 18 s
     assert.match(stderr, /restarting inkmesh@/);
   });
 });
