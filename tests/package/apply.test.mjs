@@ -160,6 +160,13 @@ it('a setting that needs a restart, a new key and a new secret take one command 
   await drawer.check();
 });
 
+it('a newer program is a pending restart, and apply restarts only its node', async () => {
+  await cloud.on(B, 'cp /usr/bin/inkmesh /usr/bin/inkmesh.new; mv /usr/bin/inkmesh.new /usr/bin/inkmesh');
+  assert.match(await atLaptop('inkmesh status'), /\n2 of 4 machines may be down[^]*restart is pending at ws2,[^]*ws2 .*ready, restart pending/);
+  assert.match(await apply(), /ws2: restart it in its turn, for the program[^]*Restarting ws2 \(1 of 1\), for the program\.\nws2 is back after[^]*No problems/);
+  assert.doesNotMatch(await atLaptop('inkmesh status'), /restart/);
+});
+
 it('a removal is cancelled by undoing the edit, and a path that would leave the stores behind is refused', async () => {
   await atLaptop(`cp ${NAME}/cluster.yaml good.yaml; sed -i '/id: ws2/,+5d' ${NAME}/cluster.yaml
     rm -f out; mkfifo out; inkmesh apply ${NAME} --yes >out & grep -q '^Waiting' <out; kill -KILL $!`);

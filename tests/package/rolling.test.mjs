@@ -6,9 +6,9 @@ import { until } from '../e2e/support/process.mjs';
 import { Machine } from './machine.mjs';
 
 const NODES = [1, 2, 3];
-const TURN_S = 12;
+const TURN_S = 6;
 /** A node that is slow to answer makes another one miss its turn. */
-const TURNS_MS = 5 * NODES.length * TURN_S * 1_000;
+const TURNS_MS = 10 * NODES.length * TURN_S * 1_000;
 const LOOK_EVERY_MS = 1_000;
 /** Clients are another user than root, so that a firewall can tell them from the other servers. */
 const AS_CLIENT = 'setpriv --reuid=65534 --clear-groups';
@@ -24,13 +24,7 @@ class Servers {
     this.scheme = scheme;
     const keys = await Promise.all(NODES.map((n) => this.inside(`inkmesh keygen ws${n} --folder /etc/inkmesh >key${n} && cat key${n}`)));
     const nodes = NODES.map((n) => `  - {id: ws${n}, gossip: 127.0.0.1:908${n}, mesh: 127.0.0.1:1008${n}, ${keys[n - 1]}, ${about(n)}}`);
-    await this.inside(`mkdir /etc/systemd/system/inkmesh-restart@.service.d
-cat >/etc/systemd/system/inkmesh-restart@.service.d/turn.conf <<END
-[Service]
-ExecStart=
-ExecStart=/usr/bin/inkmesh restart --turn ${TURN_S} %i
-END
-cat >/etc/inkmesh/cluster.yaml <<'END'
+    await this.inside(`cat >/etc/inkmesh/cluster.yaml <<'END'
 nodes:
 ${nodes.join('\n')}
 key_file: /etc/inkmesh/{node}.key
@@ -93,6 +87,9 @@ describe('an upgrade of all servers at once', { concurrency: true }, () => {
     const servers = new Servers(machine);
     const { inside } = servers;
     await machine.dpkg('-i new.deb');
+    // The firewall also hides two nodes from their own commands, which would then take long turns.
+    await inside(`mkdir /etc/systemd/system/inkmesh-restart@.service.d
+      printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/inkmesh restart --turn ${TURN_S} %%i\\n' >/etc/systemd/system/inkmesh-restart@.service.d/turn.conf`);
     await inside(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=draw.example.org \
         -keyout /etc/inkmesh/tls.key -out /etc/inkmesh/tls.pem 2>&1
       openssl rand -hex 32 >/etc/inkmesh/token.secret
@@ -113,6 +110,8 @@ auth: {keys: [{id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}
     }, TURNS_MS, LOOK_EVERY_MS);
     const now = await servers.show('MainPID');
     assert.deepEqual([now[0], now[2]], [old[0], old[2]]);
+    assert.match(await inside(`curl -sk https://127.0.0.1:8081/status \
+      -H "Authorization: Bearer $(inkmesh token --key /etc/inkmesh/token.secret --channel '*=admin')"`), /"program_replaced":true/);
 
     await inside('rm -r /run/systemd/system/inkmesh@ws2.service.d; systemctl daemon-reload; systemctl restart inkmesh@ws2');
     await servers.restartedInTurn([1, 3], old);

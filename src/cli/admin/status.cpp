@@ -13,6 +13,7 @@
 #include "cli/admin/status_answers.h"
 #include "cli/admin/status_entrances.h"
 #include "cli/admin/status_output.h"
+#include "cli/admin/status_restarts.h"
 #include "cli/admin/status_verdict.h"
 #include "cli/admin/wait_display.h"
 #include "cli/common/commands.h"
@@ -36,6 +37,7 @@ ClusterReport report_of(const NodeUrl& url, const StatusArguments& arguments,
   } else {
     report.nodes = ask_all_nodes(url, arguments.token, first, installation ? &installation->cluster : nullptr);
   }
+  if (installation) inspect_own_services(installation->cluster, report.nodes);
   report.verdict = judge(report.nodes, arguments.wait_s ? KeyRotation::awaited : KeyRotation::tolerated,
                          without_secrets(arguments.url));
   if (!arguments.one)

@@ -58,6 +58,8 @@ struct NodeAnswer {
   std::string failure;               ///< for a table: "no answer", "no status", "needs a token" or "not asked"
   std::string reason;                ///< for a sentence
   std::string problem;               ///< set if the failure shows a problem that clients have, too
+  bool has_old_program = false;      ///< found on its server, for a node that does not report it
+  bool is_service_changing = false;  ///< found on its server: systemd is stopping or starting it
 };
 
 /// The node shows its status only to an administrator. Asking again does not help.

@@ -6,6 +6,7 @@
 
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "cli/admin/status_restarts.h"
 #include "cli/common/terminal.h"
 
 namespace inkmesh::cli {
@@ -28,6 +29,9 @@ std::string state_cell(const NodeAnswer& node) {
   std::string state = state_of(node);
   if (node.status && node.status->flag("full")) state += ", full";
   if (node.status && node.status->flag("needs_resync")) state += ", resyncing";
+  const RestartState restart = restart_state_of(node);
+  if (restart.is_in_progress) return node.status ? state + ", restarting" : "restarting";
+  if (!restart.reasons.empty()) state += ", restart pending";
   return state;
 }
 
@@ -170,7 +174,9 @@ std::string list_text(const char* title, const std::vector<std::string>& texts) 
 
 std::string report_text(const ClusterReport& report, bool details) {
   const Verdict& verdict = report.verdict;
-  std::string out = verdict_line(report) + list_text("Problems", verdict.problems) +
+  const std::optional<JsonObject> tolerance = fault_tolerance_in(report.nodes);
+  std::string out = verdict_line(report) + (tolerance ? fault_tolerance_line(*tolerance) + "\n" : "") +
+                    list_text("Problems", verdict.problems) +
                     list_text("No status, so problems are unknown", verdict.unknown) +
                     list_text("Notes", verdict.notes);
   if (report.nodes.empty()) return out;
@@ -191,9 +197,20 @@ std::string report_json(const ClusterReport& report) {
   json.member("problems", verdict.problems);
   json.member("unknown", verdict.unknown);
   json.member("notes", verdict.notes);
+  json.key("fault_tolerance");
+  if (const std::optional<JsonObject> tolerance = fault_tolerance_in(report.nodes)) {
+    json.begin_object();
+    for (const JsonObject::Member& member : tolerance->members())
+      json.key(member.name).raw(on_one_line(std::string(member.raw)));
+    json.end_object();
+  } else {
+    json.raw("null");
+  }
   json.key("nodes").begin_array();
   for (const NodeAnswer& node : report.nodes) {
     json.begin_object().member("id", node.id).member("address", node.address).member("state", state_of(node));
+    const RestartState restart = restart_state_of(node);
+    json.member("restart", restart.name()).member("restart_reasons", restart.reasons);
     json.key("status").raw(node.status ? on_one_line(node.status->json()) : "null").end_object();
   }
   return json.end_array().end_object().take() + "\n";

@@ -17,7 +17,7 @@ struct ClusterReport {
   Verdict verdict;
 };
 
-/// The verdict in the first line, then the problems, the notes and a table of the nodes. `details`: more columns, and tables of
+/// The verdict in the first line, then the fault tolerance, the problems, the notes and a table of the nodes. `details`: more columns, and tables of
 /// peers and of deletions.
 std::string report_text(const ClusterReport& report, bool details);
 

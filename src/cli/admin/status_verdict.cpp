@@ -9,6 +9,7 @@
 #include "base/link_failure.h"
 #include "base/text.h"
 #include "cli/admin/status_backups.h"
+#include "cli/admin/status_restarts.h"
 #include "inkmesh/problem_codes.h"
 
 namespace inkmesh::cli {
@@ -80,6 +81,8 @@ class Judge {
     const SettingDifferences differences = differing_settings(members, rotation);
     verdict_.problems.insert(verdict_.problems.end(), differences.problems.begin(), differences.problems.end());
     verdict_.notes.insert(verdict_.notes.end(), differences.notes.begin(), differences.notes.end());
+    for (std::string& note : restart_notes(nodes_))
+      verdict_.notes.push_back(std::move(note));
     add_notes(members);
     judge_backups(members, verdict_);
     for (const auto& [reason, ids] : missing)

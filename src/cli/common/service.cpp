@@ -35,6 +35,11 @@ bool Service::is_in_use() const {
   return !state.empty() && (state != "inactive" || property("UnitFileState") == "enabled");
 }
 
+bool Service::is_changing() const {
+  const std::string state = property("ActiveState");
+  return state == "deactivating" || (state == "activating" && property("SubState") != "auto-restart");
+}
+
 void Service::restart() const {
   if (std::system(("systemctl try-restart " + unit_).c_str()) == 0) return;
   throw std::runtime_error(unit_ + " did not start again: its log has the reason (journalctl -u " + unit_ +

@@ -23,6 +23,8 @@ class Service {
   pid_t main_pid() const;
   /// It runs, is being restarted, or starts at the next boot. False without systemd.
   bool is_in_use() const;
+  /// It is stopping or starting, and has not failed. False without systemd.
+  bool is_changing() const;
 
   /// Waits until the node runs. A service that was stopped stays stopped. Throws std::runtime_error.
   void restart() const;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "base/json_writer.h"
 #include "config/config_values.h"
 #include "inkmesh/problem_codes.h"
+#include "model/fault_tolerance.h"
 #include "node/process/version.h"
 #include "node/status/problems.h"
 #include "node/status/readiness.h"
@@ -54,6 +56,23 @@ void add_node_addresses(JsonWriter& json, const ClusterConfig& config) {
   for (const NodeSettings& node : config.nodes)
     json.member(node.id, format_address(config::direct_client_address(node)));
   json.end_object();
+}
+
+void add_fault_tolerance(JsonWriter& json, const ClusterConfig& config, const CoreStatus& status) {
+  const NodeList list = node_list(config);
+  if (list.nodes.size() < list.ack) return;
+  const auto [machines, zones] = core::fault_tolerance(list);
+  json.key("fault_tolerance").begin_object();
+  for (const auto& [name, one] : {std::pair("machines", machines), std::pair("zones", zones)}) {
+    json.key(name).begin_object().member("count", one.count).member("may_be_down", one.may_stop);
+    json.member("may_be_lost", one.may_be_lost).end_object();
+  }
+  std::set<std::string> down;
+  for (const PeerStatus& peer : status.peers) {
+    const auto place = list.places.find(peer.id);
+    if (place != list.places.end() && peer.state != "up" && peer.state != "suspect") down.insert(place->second.machine);
+  }
+  json.member("machines_down", down.size()).end_object();
 }
 
 void add_resync(JsonWriter& json, const CoreStatus& core) {
@@ -337,6 +356,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("pid", getpid());
   json.member("epoch", core.epoch);
   json.member("version", version());
+  json.member("program_replaced", is_program_replaced());
   json.member("mesh_version", wire::kMeshVersion);
   json.member("ready", core.ready);
   add_coded(json, "reason", explained_reasons(core));
@@ -347,6 +367,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("replicas", config.replicas);
   json.member("ack", config.ack);
   json.member("ack_zones", config.ack_zones);
+  add_fault_tolerance(json, config, core);
   json.member("cluster_files_differ", core.lists_differ);
   add_list_change(json, core.list_change);
   add_members(json, core);

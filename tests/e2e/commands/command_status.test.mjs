@@ -25,7 +25,7 @@ const status = (node, ...options) => run(inkmesh, ['status', node.http, ...optio
 it('a healthy cluster with chosen settings passes, through an address that leads to one node', async () => {
   const { code, stdout } = await status(cluster.nodes[0], '--wait', '60');
   assert.equal(code, 0, stdout);
-  assert.match(stdout, /^No problems\. 3 of 3 nodes answered\.\n\nNotes:\n- .*auth: none.*\n- .*insecure: true.*\n\nNODE .*\n(ws\d .*\n){3}$/);
+  assert.match(stdout, /^No problems\. 3 of 3 nodes answered\.\n0 of 1 machine may be down, and 0 may be lost\. Each reboot.*\n\nNotes:\n- .*auth: none.*\n- .*insecure: true.*\n\nNODE .*\n(ws\d .*\n){3}$/);
 });
 
 it('a setting that needs a restart fails the gate, and waiting outlasts the restart of the asked node', async () => {
