@@ -88,7 +88,13 @@ void add_changes(const std::string& key, const SettingValue& before, const Setti
 
 YAML::Node as_written(ClusterConfig config) {
   if (!config.storage.relative_path.empty()) config.storage.path = config.storage.relative_path;
-  return YAML::Load(to_yaml(config));
+  YAML::Node file = YAML::Load(to_yaml(config));
+  // Whether the file has one of these keys depends on the other one.
+  file["limits"].remove("channels_per_connection");
+  file["limits"].remove("documents_per_connection");
+  file["limits"]["channels_per_connection"] = config.limits.channels_per_connection;
+  file["limits"]["documents_per_connection"] = config.limits.documents_per_connection;
+  return file;
 }
 
 }  // namespace

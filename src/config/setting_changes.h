@@ -1,4 +1,4 @@
-// The differences between two cluster files, key by key. It knows no key by name, so it also lists those that are added later.
+// The differences between two cluster files, key by key. It goes by to_yaml(), so it also lists keys that are added later.
 #pragma once
 
 #include <string>

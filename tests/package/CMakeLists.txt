@@ -28,6 +28,7 @@ if(NOT INKMESH_TOOL_TESTS)
   return()
 endif()
 inkmesh_js_test(package.folder folder.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
+inkmesh_js_test(package.any_setting any_setting.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 # The training of scripts/package, for a moment. Its load generator is not part of the ordinary build.
 add_test(NAME package.load_generator COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target bench_load)
 add_test(NAME package.training

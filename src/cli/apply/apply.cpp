@@ -77,7 +77,11 @@ class ApplyCommand {
     if (!mended.empty())
       report.add_note(folder().path(kBalancerFile) + " gets safer defaults: " + joined(mended) + ".");
     add_installations();
-    if (plan_.awaits_nodes) add_completion(report);
+    if (plan_.awaits_nodes) {
+      add_completion(report);
+    } else {
+      report.add_note("Restarts, retirements and the backup's settings wait until all servers answer.");
+    }
     for (const Step& step : steps_) {
       if (!step.host.empty()) report.add_step(step.host, step.subject, step.effects);
     }
@@ -254,12 +258,17 @@ class ApplyCommand {
       add_step(place, {"stop it until the others know its new ports, addresses or key"}, "Stopping " + place.node,
                [place] { return "systemctl stop " + shell_quoted("inkmesh@" + place.node); });
     }
-    for (const NodeAt& place : plan_.installs)
+    for (const NodeAt& place : plan_.installs) {
       add_installer(place.node, place.host, "Installing " + place.node, "sh install >/dev/null");
+      const std::string store = store_path(setup_.cluster(), place.node);
+      const bool is_listed = find_node(setup_.cluster().nodes, place.node) != nullptr;
+      if (is_listed && facts_.at(place.host).stores.count(store) == 0)
+        steps_.back().effects.push_back("create an empty store in " + store);
+    }
     for (const std::string& host : plan_.balancers)
       add_installer(kBalancerFolder, host, "Installing the balancer", kCertbotConsent + std::string("sh install"));
     for (const std::string& host : plan_.left_out)
-      steps_.push_back({host, "LEFT OUT", {"it does not answer, so no node is restarted or retired"}, {}});
+      steps_.push_back({host, "LEFT OUT", {"it does not answer"}, {}});
   }
 
   /// The steps that need all members.

@@ -30,16 +30,15 @@ bool is_cut_off_by(const NodeSettings& before, const NodeSettings& after) {
   const auto addresses = [](const NodeSettings& node) {
     return format_address(node.gossip.advertise) + " " + format_address(node.mesh.advertise);
   };
-  // The balancer and this command connect to these hosts.
-  const auto loses = [](const Address& old, const Address& now) {
-    return old.host != now.host && !config::is_wildcard(old);
+  // Where the balancer connects.
+  const auto entrance = [](const NodeSettings& node) {
+    return config::is_wildcard(node.client.listen) ? node.mesh.advertise.host : node.client.listen.host;
   };
   const bool keeps_key = before.keys.empty() || after.keys.empty() ||
                          std::find_first_of(before.keys.begin(), before.keys.end(), after.keys.begin(),
                                             after.keys.end()) != before.keys.end();
   return ports(before) != ports(after) || addresses(before) != addresses(after) || !keeps_key ||
-         loses(before.client.listen, after.client.listen) ||
-         (before.admin && after.admin && loses(*before.admin, *after.admin));
+         entrance(before) != entrance(after);
 }
 
 class LiveChange {

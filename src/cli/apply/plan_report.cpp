@@ -68,6 +68,7 @@ void PlanReport::compare(const std::string& host, const ClusterConfig& installed
       add_risk(risk);
   }
   if (lines.empty()) return;
+  has_work_ = true;
   const auto same = std::find_if(settings_.begin(), settings_.end(),
                                  [&lines](const SettingGroup& group) { return group.lines == lines; });
   (same != settings_.end() ? *same : settings_.emplace_back(SettingGroup{{}, lines})).hosts.push_back(host);
@@ -105,7 +106,7 @@ std::string PlanReport::text() const {
       table.add(step);
     text += "\n" + table.text();
   } else {
-    text += "\nNothing to do: all machines have this folder already.\n";
+    text += "\nNothing to do: all machines have this folder already, so the nodes only reread their files.\n";
   }
   text += "\n";
   const bool stays = tolerances_before_ == std::vector{tolerance_after_};

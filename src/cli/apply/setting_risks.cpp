@@ -151,6 +151,8 @@ void review_node_list(Review& review) {
   review.ask_if(after.zones.count < before.zones.count, "Drawings are spread over " +
                                                             counted(after.zones.count, "zone") + " instead of " +
                                                             std::to_string(before.zones.count) + ".");
+  review.ask_if(review.after.ack_zones < review.before.ack_zones,
+                "The disks of an acknowledgement need to be in only " + counted(review.after.ack_zones, "zone") + ".");
   review.ask_if(review.after.ack < review.before.ack,
                 "A stroke is acknowledged once it is on " + counted(review.after.ack, "disk") + ".");
   review.ask_if(
