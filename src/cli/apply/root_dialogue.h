@@ -32,7 +32,7 @@ class RootDialogue {
   bool has_clean_errors() const {
     return has_clean_errors_;
   }
-  /// What ssh and sudo have said, without the prompts.
+  /// The messages of ssh and sudo, without the prompts.
   static std::string without_prompts(const std::string& errors);
 
  private:

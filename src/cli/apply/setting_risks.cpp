@@ -198,9 +198,9 @@ void review_node_keys(Review& review) {
   const std::vector<std::string>& after = node_settings(review.after, review.id).keys;
   review.ask_if(
       after.empty(),
-      "Links between nodes are not encrypted, and whoever reaches their ports can read and write all drawings.");
+      "Links between nodes are not encrypted, and anyone who reaches their ports can read and write all drawings.");
   review.ask_if(after.size() > 1 && !added_to(before, after).empty(),
-                "Whoever has the added key of " + review.id + " can act as that node.");
+                "Anyone who has the added key of " + review.id + " can act as that node.");
 }
 
 void review_insecure(Review& review) {
@@ -232,7 +232,8 @@ void review_token_key(Review& review) {
   };
   review.ask_if(has_key(review.before),
                 "All tokens, invitations and links that the key " + review.id + " has signed so far end.");
-  review.ask_if(has_key(review.after), "Whoever has the new key " + review.id + " can make tokens for all drawings.");
+  review.ask_if(has_key(review.after),
+                "Anyone who has the new key " + review.id + " can make tokens for all drawings.");
 }
 
 void review_anonymous(Review& review) {
@@ -267,7 +268,7 @@ void review_sign_in(Review& review) {
   review.ask_if(after->days > old.days,
                 "New links, invitations and sign-ins last " + counted(after->days, "day") + ".");
   review.ask_if(!after->user_header.empty() && after->user_header != old.user_header,
-                "Whoever the balancer names in the header " + after->user_header +
+                "Anyone whom the balancer names in the header " + after->user_header +
                     " is signed in as that person, so it must never pass on a visitor's own header.");
   review.ask_if(after->user_header.empty() && !old.user_header.empty(),
                 "Single sign-on ends, so people need an invitation.");
