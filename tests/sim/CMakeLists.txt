@@ -103,7 +103,7 @@ sim_run(sim liar_clock 200380 1 --liar)
 sim_run(sim liar_retry 17704 1 --liar)
 # A disk is rolled back while the only peer that could tell remembers just the node's earlier disk.
 sim_run(sim earlier_disk 70360 1)
-# All nodes crash just after one that still resyncs has put a shorter list in force. The operator goes back to the old file.
+# All nodes crash at the end of a removal, while one still resyncs. That node must not have been the first to put the shorter list in force.
 sim_run(sim resync_leads 14394 1 --liar)
 # A damaged record hides the removal of a stroke that was stored twice, and a reader's cursor is past it.
 sim_run(sim damage_hides_removal 2223 1)

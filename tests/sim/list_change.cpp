@@ -153,7 +153,7 @@ void RollingChange::watch_leaving(NodeIndex node) {
   const bool may_go = status.stage == ListChangeStatus::Stage::left || is_removed;
   if (status.stage == ListChangeStatus::Stage::left) ++left_;
   if (may_go || (status.has_left() && world_.checker().expendable(node))) return switch_off(node);
-  if (status.has_left() || (over_ && is_stopped_by_resync())) return list_again(node);
+  if (status.has_left()) return list_again(node);
   const unsigned restarts = world_.options().restart_per_mille;
   if (!status.leaves && restarts != 0 && random_.chance(restarts)) {
     leaving.crash_with(leaving.file_with(list_));
@@ -163,20 +163,7 @@ void RollingChange::watch_leaving(NodeIndex node) {
   world_.agenda().after(200_ms, [this, node] { watch_leaving(node); });
 }
 
-/// A node that still resyncs has finished the change, and has restarted before it told a peer. The peer cannot tell it from an old
-/// backup, so its status asks for the old file. No other cause of list_change_skipped may occur here.
-bool RollingChange::is_stopped_by_resync() const {
-  for (NodeIndex node = 0; node < world_.size(); ++node) {
-    if (!world_.node(node).up()) continue;
-    for (const NodeId& id : world_.node(node).core().list_change().skipped) {
-      const NodeState& state = world_.node(world_.index_of(id)).state();
-      if (state.list && state.agreed_list == hash_of(*state.list)) return true;
-    }
-  }
-  return false;
-}
-
-/// As the status advises when the node may have the only copy of a stroke, or the change cannot continue.
+/// As the status advises when the node may have the only copy of a stroke.
 void RollingChange::list_again(NodeIndex node) {
   world_.note(world_.node(node).id() + " is listed again");
   list_.push_back(world_.node(node).id());

@@ -30,7 +30,6 @@ class RollingChange {
   void roll();
   void give_file(NodeIndex node);
   void watch_leaving(NodeIndex node);
-  bool is_stopped_by_resync() const;
   void list_again(NodeIndex node);
   void switch_off(NodeIndex node);
   void give_up_lost();

@@ -408,6 +408,35 @@ TEST(ShorterFile, ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes) {
   EXPECT_THAT(scene.change(1).skipped, ElementsAre("ws1"));
 }
 
+TEST(ShorterFile, ACrashAtItsEndDoesNotStopARemovalDuringAResync) {
+  for (NodeIndex emptied = 0; emptied < 3; ++emptied) {
+    SCOPED_TRACE(emptied);
+    Members scene(5);
+    World& world = scene.world;
+    // The resync waits for ws5, so it lasts for the whole change.
+    world.node(4).crash(true);
+    world.node(emptied).crash(true);
+    world.lose_disk(emptied);
+    scene.restart(emptied, kFive);
+    for (NodeIndex node = 0; node < 4; ++node) {
+      world.node(node).set_list(kThree);
+      world.node(node).reload(world.node(node).file());
+    }
+    world.run_for(3_s);
+    world.node(emptied).feed(GiveUpNodes{{"ws5"}});
+    const auto has_finished = [&](NodeIndex node) { return world.node(node).state().list->nodes == kThree; };
+    ASSERT_TRUE(world.run_until_true([&] { return has_finished(0) || has_finished(1) || has_finished(2); }, 20_s));
+    EXPECT_FALSE(has_finished(emptied)) << "an intact node goes first";
+    for (NodeIndex node = 0; node < 4; ++node)
+      world.node(node).crash(true);
+    for (NodeIndex node = 0; node < 4; ++node)
+      world.node(node).start();
+    world.run_for(10_s);
+    for (NodeIndex node = 0; node < 3; ++node)
+      EXPECT_EQ(scene.change(node).stage, Stage::none);
+  }
+}
+
 TEST(ShorterFile, TheOldFileResolvesAChangeThatOnlyAResyncingNodeHasFinished) {
   const auto reload_all = [](World& world, const std::vector<NodeId>& list) {
     for (NodeIndex node = 0; node < world.size(); ++node) {

@@ -108,7 +108,7 @@ ListChange::Step ListChange::tick(bool has_clients) {
   const bool is_moved = is_prepared && move_.is_done() && !(cluster_.leaves() ? has_clients : others_leave);
   const Stage stage = is_moved ? Stage::moved : Stage::waiting;
   if (std::exchange(stage_, stage) != stage) tell_all();
-  return is_moved && !cluster_.leaves() && awaited.empty() ? Step::take : Step::none;
+  return is_moved && !cluster_.leaves() && awaited.empty() && !now.lets_peer_lead() ? Step::take : Step::none;
 }
 
 /// Has the store compute what anti-entropy needs with the next list, so that no history is incomplete for long. True: it has.

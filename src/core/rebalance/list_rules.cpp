@@ -40,6 +40,13 @@ std::vector<NodeIx> ListRules::skipped() const {
   return nodes;
 }
 
+bool ListRules::lets_peer_lead() const {
+  const auto can_lead = [this](NodeIx peer) {
+    return stays(peer) && contacts_[peer].store == ContactFacts::Store::intact;
+  };
+  return has_gone_back_ && std::any_of(cluster_.peers().begin(), cluster_.peers().end(), can_lead);
+}
+
 /// True if no acknowledged stroke can be only at the dropped nodes, or if these were given up.
 bool ListRules::can_do_without(Dropped dropped) const {
   const auto is_dropped = [&](NodeIx node) { return dropped == Dropped::all ? still_holds(node) : is_gone(node); };

@@ -59,6 +59,9 @@ class ListRules {
   std::vector<NodeIx> behind(Stage stage) const;
   /// The peers that have the next list in force, and that this node cannot safely follow.
   std::vector<NodeIx> skipped() const;
+  /// This node leaves it to a peer to put the next list in force first. After a restart, nobody could tell this node's list from that of an
+  /// old backup, and the change would stop.
+  bool lets_peer_lead() const;
   /// The peer is being removed, and is down without having handed off its strokes.
   bool is_gone(NodeIx peer) const {
     return still_holds(peer) && contacts_[peer].link == ContactFacts::Link::down;

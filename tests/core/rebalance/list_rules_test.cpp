@@ -105,6 +105,16 @@ struct Row {
   Result expected;
 };
 
+TEST(ListRules, ANodeThatHasLostDataLetsAnIntactOneFinishFirst) {
+  const std::vector<Row<bool>> rows = {
+      {"an intact node", "abc", "ab", 2, {}, false},
+      {"a new disk", "abc", "ab", 2, {{"a", "gone_back"}}, true},
+      {"only a node that leaves is intact", "abc", "ab", 2, {{"a", "gone_back"}, {"b", "gone_back"}}, false},
+  };
+  for (const auto& row : rows)
+    EXPECT_EQ(Situation(row.before, row.after, row.ack, row.words).rules().lets_peer_lead(), row.expected) << row.what;
+}
+
 TEST(ListRules, TheMoveWaitsFor) {
   const std::vector<Row<std::string>> rows = {
       {"nobody", "abc", "ab", 2, {}, ""},
