@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
+import { until } from '../e2e/support/process.mjs';
 import { Cloud, NAME, publicAddress } from './cloud.mjs';
 import { Drawer } from './drawer.mjs';
 
@@ -83,7 +84,11 @@ for (const edit of chosen) {
     } else {
       await save(file);
       const first = await cloud.fingerprint(LAPTOP);
+      // The drawer keeps no connection, which a limit could cut off.
+      const reader = cloud.machines.get(LAPTOP).start(`inkmesh tail https://${NAME} drawing_a`);
+      await until('somebody reads', () => reader.child.stdout.includes('\n'));
       const { code, stdout } = await apply('--yes');
+      await reader.stop();
       assert.ok([1, 2].includes(code) && stdout.includes(edit.machines_say ?? edit.says), stdout);
       assert.deepEqual(await cloud.fingerprint(LAPTOP), first);
     }
