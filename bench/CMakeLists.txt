@@ -4,7 +4,7 @@ find_package(CLI11 REQUIRED)
 set(CMAKE_CXX_STANDARD 20)
 
 inkmesh_library(inkmesh_bench_common
-  common/net.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/net.cpp
   common/websocket.cpp
 )
 target_include_directories(inkmesh_bench_common PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -15,25 +15,25 @@ inkmesh_library(inkmesh_bench_load
   load/copies.cpp
   load/crowd.cpp
   load/dialect_floor.cpp
-  load/dialect_inkmesh.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/dialect_inkmesh.cpp
   load/dialect_nats.cpp
   load/dialect_socketio.cpp
   load/dialect_ws_redis.cpp
   load/dialects.cpp
-  load/drawing.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/drawing.cpp
   load/event_stream.cpp
   load/failover.cpp
   load/fill.cpp
-  load/fleet.cpp
-  load/histogram.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/fleet.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/histogram.cpp
   load/idle.cpp
   load/json.cpp
-  load/ledger.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/ledger.cpp
   load/links.cpp
-  load/marker.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/marker.cpp
   load/plans.cpp
   load/reconnect.cpp
-  load/strokes.cpp
+  ${PROJECT_SOURCE_DIR}/src/generator/strokes.cpp
   load/timeline.cpp
   load/usage.cpp
   ${PROJECT_SOURCE_DIR}/src/server/chunked_body.cpp

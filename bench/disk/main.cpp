@@ -10,9 +10,9 @@
 #include <stdexcept>
 #include <string>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/json.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 namespace {

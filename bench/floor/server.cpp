@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/turn_pause.h"
-#include "common/net.h"
+#include "generator/net.h"
 #include "common/websocket.h"
 
 namespace inkmesh::bench {

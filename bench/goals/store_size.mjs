@@ -21,7 +21,7 @@ const bytesOf = (data) => Buffer.byteLength(JSON.stringify(data));
 /** @param {number | bigint} value @param {number} digits */
 const hex = (value, digits) => value.toString(16).padStart(digits, '0');
 
-/** A stroke like those of bench/load/strokes.cpp. @param {number} author @param {number} seq */
+/** A stroke like those of src/generator/strokes.cpp. @param {number} author @param {number} seq */
 function penStroke(author, seq) {
   let tenths = [randomInt(2_000, 9_000), randomInt(2_000, 9_000)];
   const pts = Array.from({ length: 10 }, () => {

@@ -1,8 +1,8 @@
 #include "load/catchup.h"
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/scan.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 namespace {

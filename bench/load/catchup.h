@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "load/fleet.h"
-#include "load/ledger.h"
+#include "generator/fleet.h"
+#include "generator/ledger.h"
 #include "load/workload.h"
 
 namespace inkmesh::bench {

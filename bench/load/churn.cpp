@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 
 namespace inkmesh::bench {
 

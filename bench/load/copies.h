@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "load/drawing.h"
+#include "generator/drawing.h"
 
 namespace inkmesh::bench {
 

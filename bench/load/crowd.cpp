@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <csignal>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/fill.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 namespace {

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "load/fleet.h"
-#include "load/ledger.h"
+#include "generator/fleet.h"
+#include "generator/ledger.h"
 #include "load/timeline.h"
 #include "load/workload.h"
 

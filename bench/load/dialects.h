@@ -1,9 +1,9 @@
-// A function for each dialect. make_dialect() (load/dialect.h) selects one by name.
+// A function for each dialect. make_dialect() (generator/dialect.h) selects one by name.
 #pragma once
 
 #include <memory>
 
-#include "load/dialect.h"
+#include "generator/dialect.h"
 
 namespace inkmesh::bench {
 

@@ -7,9 +7,9 @@
 #include <array>
 #include <csignal>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/scan.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "load/fleet.h"
+#include "generator/fleet.h"
 #include "load/workload.h"
 
 namespace inkmesh::bench {

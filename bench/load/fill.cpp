@@ -1,7 +1,7 @@
 #include "load/fill.h"
 
-#include "common/clock.h"
-#include "load/strokes.h"
+#include "generator/clock.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "load/fleet.h"
+#include "generator/fleet.h"
 #include "load/workload.h"
 
 namespace inkmesh::bench {

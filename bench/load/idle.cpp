@@ -1,6 +1,6 @@
 #include "load/idle.h"
 
-#include "common/clock.h"
+#include "generator/clock.h"
 
 namespace inkmesh::bench {
 namespace {

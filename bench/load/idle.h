@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "load/fleet.h"
+#include "generator/fleet.h"
 #include "load/workload.h"
 
 namespace inkmesh::bench {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "load/histogram.h"
+#include "generator/histogram.h"
 
 namespace inkmesh::bench {
 

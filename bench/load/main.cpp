@@ -7,7 +7,7 @@
 #include <functional>
 #include <iostream>
 
-#include "common/net.h"
+#include "generator/net.h"
 #include "load/catchup.h"
 #include "load/churn.h"
 #include "load/crowd.h"

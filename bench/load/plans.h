@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "load/drawing.h"
+#include "generator/drawing.h"
 
 namespace inkmesh::bench {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <csignal>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 
 namespace inkmesh::bench {
 

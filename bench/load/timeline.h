@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 
-#include "load/histogram.h"
+#include "generator/histogram.h"
 #include "load/json.h"
 
 namespace inkmesh::bench {

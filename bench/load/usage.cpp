@@ -13,7 +13,7 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/scan.h"
 
 namespace inkmesh::bench {

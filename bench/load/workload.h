@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "load/dialect.h"
+#include "generator/dialect.h"
 #include "load/json.h"
 #include "load/links.h"
 #include "load/result.h"

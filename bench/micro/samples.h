@@ -6,7 +6,7 @@
 #include <string>
 
 #include "inkmesh/stroke.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "common/net.h"
+#include "generator/net.h"
 
 namespace inkmesh::bench::links_test {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 
 namespace inkmesh::bench::timeline_test {
 namespace {

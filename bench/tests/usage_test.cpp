@@ -7,7 +7,7 @@
 
 #include <sstream>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 
 namespace inkmesh::bench::usage_test {
 namespace {

@@ -1,11 +1,11 @@
-#include "load/drawing.h"
+#include "generator/drawing.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "common/clock.h"
+#include "generator/clock.h"
 #include "load/copies.h"
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench {
 namespace {

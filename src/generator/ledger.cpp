@@ -1,4 +1,4 @@
-#include "load/ledger.h"
+#include "generator/ledger.h"
 
 namespace inkmesh::bench {
 namespace {

@@ -1,7 +1,7 @@
 // The protocol of one kind of server, as far as the load generator needs it.
 //
 // A dialect does not parse deliveries. The load generator finds them by the marker in the data of a stroke
-// (load/marker.h), whether a server sends strokes one by one or in batches.
+// (generator/marker.h), whether a server sends strokes one by one or in batches.
 #pragma once
 
 #include <cstdint>

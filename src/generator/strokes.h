@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string>
 
-#include "load/marker.h"
+#include "generator/marker.h"
 
 namespace inkmesh::bench {
 

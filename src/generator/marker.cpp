@@ -1,4 +1,4 @@
-#include "load/marker.h"
+#include "generator/marker.h"
 
 #include <array>
 #include <cstring>

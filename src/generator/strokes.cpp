@@ -1,4 +1,4 @@
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 #include <cstdint>
 

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "common/websocket.h"
-#include "load/dialect.h"
+#include "generator/dialect.h"
 #include "load/event_stream.h"
-#include "load/marker.h"
+#include "generator/marker.h"
 
 namespace inkmesh::bench {
 

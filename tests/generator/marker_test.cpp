@@ -1,10 +1,10 @@
-#include "load/marker.h"
+#include "generator/marker.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
-#include "load/strokes.h"
+#include "generator/strokes.h"
 
 namespace inkmesh::bench::marker_test {
 namespace {

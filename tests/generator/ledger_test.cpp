@@ -1,5 +1,5 @@
 // Lost, repeated and reordered strokes must be detected.
-#include "load/ledger.h"
+#include "generator/ledger.h"
 
 #include <gtest/gtest.h>
 

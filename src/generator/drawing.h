@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "load/fleet.h"
-#include "load/histogram.h"
-#include "load/ledger.h"
+#include "generator/fleet.h"
+#include "generator/histogram.h"
+#include "generator/ledger.h"
 #include "load/workload.h"
 
 namespace inkmesh::bench {

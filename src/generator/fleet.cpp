@@ -1,4 +1,4 @@
-#include "load/fleet.h"
+#include "generator/fleet.h"
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/clock.h"
-#include "common/net.h"
+#include "generator/clock.h"
+#include "generator/net.h"
 
 namespace inkmesh::bench {
 namespace {
