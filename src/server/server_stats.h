@@ -18,6 +18,7 @@
   METRIC(accepted, "connections_accepted_total", "Client connections accepted.") \
   METRIC(refused, "connections_refused_total", "Client connections refused because of a limit.") \
   METRIC(closed_for_abuse, "connections_abuse_total", "Client connections closed because of abuse.") \
+  METRIC(throttled, "client_reads_throttled_total", "Times that a client waited because its address sent much during a backlog.") \
   METRIC(messages_in, "client_messages_received_total", "Messages from clients.") \
   METRIC(frames_out, "client_frames_sent_total", "WebSocket frames sent to clients.") \
   METRIC(bytes_out, "client_sent_bytes_total", "Bytes sent to clients.") \

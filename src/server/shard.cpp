@@ -116,6 +116,7 @@ bool Shard::serve_next() {
   served_ = next.id();
   if (!throttle_.allows(next.share(), began_us / 1000)) {
     throttled_.insert(&next);
+    stats_.throttled.add(1);
     return true;
   }
   const auto keep = next.shared_from_this();

@@ -58,6 +58,7 @@ TEST_F(Backlog, OthersAreReadMeanwhileAndTheSenderAfterItsEnd) {
   server->set_backlog(false);
   EXPECT_TRUE(has_publishes("large", 4));
   EXPECT_NE(neighbour.read_head().find(" 101 "), std::string::npos);
+  EXPECT_GT(server->stats().throttled, 0U);
 }
 
 TEST_F(Backlog, ALongOneSlowsTheSenderButDoesNotStopIt) {

@@ -381,6 +381,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_busy_channels(json, config, now, channel);
   if (!now.dev_controls.empty()) json.member("dev_controls", now.dev_controls);
   json.member("connections", now.server.connections);
+  json.member("reads_throttled", now.server.throttled);
   json.member("subscriptions", core.subscriptions);
   json.member("paused_subscriptions", core.paused_subscriptions);
   json.member("interest_channels", core.interest_channels);
