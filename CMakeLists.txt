@@ -45,7 +45,7 @@ if(INKMESH_SHORT_CI)
   string(REPLACE ${CMAKE_BINARY_DIR}/ ${CMAKE_SOURCE_DIR}/build/release/ pages "${pages}")
   set_target_properties(inkmesh_web PROPERTIES SOURCES "${pages}")
 endif()
-set(INKMESH_FOLDERS base model core wire access net http_client yjs store mesh server config documents surveys node services wiring cli)
+set(INKMESH_FOLDERS base model core wire access net http_client generator yjs store mesh server config documents surveys node services wiring cli)
 set(INKMESH_BELOW_SERVICES yjs documents surveys)
 # Those that every stroke passes through in a node, in the order in which they are linked.
 set(INKMESH_STROKE_FOLDERS base model core wire net mesh server store node services)

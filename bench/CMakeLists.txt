@@ -4,10 +4,11 @@ find_package(CLI11 REQUIRED)
 set(CMAKE_CXX_STANDARD 20)
 
 inkmesh_library(inkmesh_bench_common
-  ${PROJECT_SOURCE_DIR}/src/generator/net.cpp
+  common/net.cpp
   common/websocket.cpp
 )
 target_include_directories(inkmesh_bench_common PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(inkmesh_bench_common PUBLIC inkmesh_generator)
 
 inkmesh_library(inkmesh_bench_load
   load/catchup.cpp
@@ -15,25 +16,19 @@ inkmesh_library(inkmesh_bench_load
   load/copies.cpp
   load/crowd.cpp
   load/dialect_floor.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/dialect_inkmesh.cpp
   load/dialect_nats.cpp
   load/dialect_socketio.cpp
   load/dialect_ws_redis.cpp
   load/dialects.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/drawing.cpp
+  load/drawing_run.cpp
   load/event_stream.cpp
   load/failover.cpp
   load/fill.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/fleet.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/histogram.cpp
   load/idle.cpp
   load/json.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/ledger.cpp
   load/links.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/marker.cpp
   load/plans.cpp
   load/reconnect.cpp
-  ${PROJECT_SOURCE_DIR}/src/generator/strokes.cpp
   load/timeline.cpp
   load/usage.cpp
   ${PROJECT_SOURCE_DIR}/src/server/chunked_body.cpp

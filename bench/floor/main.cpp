@@ -4,7 +4,7 @@
 #include <iostream>
 #include <string_view>
 
-#include "generator/net.h"
+#include "common/net.h"
 #include "floor/server.h"
 
 namespace {

@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/turn_pause.h"
-#include "generator/net.h"
+#include "common/net.h"
 #include "common/websocket.h"
 
 namespace inkmesh::bench {
@@ -115,7 +115,7 @@ void FloorServer::connect_peers() {
       return peer->address.sin_port == address.sin_port && peer->address.sin_addr.s_addr == address.sin_addr.s_addr;
     });
     if (there) continue;
-    const int fd = connect_to(address);
+    const int fd = connect_to(Endpoint::of(address));
     if (fd < 0) continue;
     Link& peer = add(Kind::peer_out, fd, true);
     peer.connected = false;

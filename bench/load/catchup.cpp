@@ -1,8 +1,8 @@
 #include "load/catchup.h"
 
 #include "generator/clock.h"
-#include "load/scan.h"
 #include "generator/strokes.h"
+#include "load/scan.h"
 
 namespace inkmesh::bench {
 namespace {
@@ -17,7 +17,7 @@ constexpr double kQuietS = 0.1;  // wait for unexpected strokes after the last d
 Catchup::Catchup(const Setting& setting, const CatchupCase& wanted)
     : setting_(setting),
       wanted_(wanted),
-      fleet_(setting.urls, *setting.dialect, *this),
+      fleet_(setting.targets, *setting.dialect, *this),
       channel_(setting.prefix + "-long-drawing") {
   ledger_.add_publisher(0);
 }

@@ -7,7 +7,7 @@
 namespace inkmesh::bench {
 
 Churn::Churn(const Setting& setting, const ChurnCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this), people_(wanted.people) {}
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this), people_(wanted.people) {}
 
 void Churn::open_next(Connection& connection, std::uint64_t now) {
   Person& person = people_[connection.index];

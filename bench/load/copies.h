@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "generator/drawing.h"
+#include "load/plans.h"
 
 namespace inkmesh::bench {
 

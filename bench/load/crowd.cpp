@@ -4,8 +4,8 @@
 #include <csignal>
 
 #include "generator/clock.h"
-#include "load/fill.h"
 #include "generator/strokes.h"
+#include "load/fill.h"
 
 namespace inkmesh::bench {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::uint64_t kRoundsOfPing = 60;  // a ping every 15 s, because the p
 }  // namespace
 
 Crowd::Crowd(const Setting& setting, const CrowdCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this) {
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this) {
   add_clients();
 }
 
@@ -108,10 +108,10 @@ void Crowd::arrive(std::uint64_t now) {
   }
 }
 
-void Crowd::lost(Connection& connection, const std::string& why) {
+void Crowd::lost(Connection& connection, const Loss& loss) {
   Client& client = clients_[connection.index];
   if (connection.index < authors_.size() || client.live_ns != 0 || begin_ns_ > now_ns())
-    Listener::lost(connection, why);
+    Listener::lost(connection, loss);
   if (client.arriving) return;
   ++refused_;
   client.arriving = true;

@@ -44,7 +44,7 @@ class Crowd final : public Listener {
   void subscribed(Connection& connection, std::uint64_t now) override;
   void acked(Connection& connection, std::uint64_t now) override;
   void delivered(Connection& connection, const Mark& mark, std::uint64_t now) override;
-  void lost(Connection& connection, const std::string& why) override;
+  void lost(Connection& connection, const Loss& loss) override;
 
  private:
   static constexpr std::uint32_t kNone = ~std::uint32_t{0};

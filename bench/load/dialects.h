@@ -1,4 +1,4 @@
-// A function for each dialect. make_dialect() (generator/dialect.h) selects one by name.
+// The dialects of the other servers.
 #pragma once
 
 #include <memory>
@@ -7,7 +7,9 @@
 
 namespace inkmesh::bench {
 
-std::unique_ptr<Dialect> make_inkmesh_dialect();
+/// `name`: inkmesh, floor, ws-redis, socketio, nats or jetstream. Returns nullptr for other names.
+std::unique_ptr<Dialect> make_dialect(std::string_view name);
+
 std::unique_ptr<Dialect> make_floor_dialect();
 // These do not escape names. Channels and clients may only have letters, digits, '-' and '_'.
 std::unique_ptr<Dialect> make_ws_redis_dialect();

@@ -21,7 +21,37 @@ EventStream::Event fields_of(std::string_view block) {
   return event;
 }
 
+class ChannelEvents final : public MessageStream {
+ public:
+  explicit ChannelEvents(const std::string& channel) : path_("/channels/" + channel + "/events") {}
+
+  std::string request(const std::string& headers) const override {
+    return "GET " + path_ + " HTTP/1.1\r\n" + headers + "Accept: text/event-stream\r\n\r\n";
+  }
+  bool is_accepted(std::string_view head) const override {
+    return begins_event_stream(head);
+  }
+  bool read(std::string_view bytes, const std::function<void(std::string_view)>& take) override {
+    events_.add(bytes);
+    while (const auto event = events_.next()) {
+      if (event->id.empty() && event->data.starts_with(R"({"type":"stroke)")) {
+        throw RunFailed("received strokes in an event without an id");
+      }
+      take(event->data);
+    }
+    return !events_.ended();
+  }
+
+ private:
+  const std::string path_;
+  EventStream events_;
+};
+
 }  // namespace
+
+std::unique_ptr<MessageStream> events_of(const std::string& channel) {
+  return std::make_unique<ChannelEvents>(channel);
+}
 
 bool begins_event_stream(std::string_view head) {
   return head.starts_with("HTTP/1.1 200") && head.find("\r\nContent-Type: text/event-stream") != std::string_view::npos;

@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "generator/fleet.h"
 #include "server/chunked_body.h"
 
 namespace inkmesh::bench {
@@ -41,5 +43,8 @@ class EventStream {
   std::size_t read_ = 0;  // bytes of text_ that next() has passed
   bool ended_ = false;
 };
+
+/// The event stream of a channel, for Fleet::follow(). `channel` is not escaped.
+std::unique_ptr<MessageStream> events_of(const std::string& channel);
 
 }  // namespace inkmesh::bench

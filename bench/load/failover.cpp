@@ -8,8 +8,8 @@
 #include <csignal>
 
 #include "generator/clock.h"
-#include "load/scan.h"
 #include "generator/strokes.h"
+#include "load/scan.h"
 
 namespace inkmesh::bench {
 namespace {
@@ -26,7 +26,7 @@ double milliseconds(std::uint64_t from, std::uint64_t to) {
 }  // namespace
 
 Failover::Failover(const Setting& setting, const FailoverCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this) {}
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this) {}
 
 // ---- messages to the node -------------------------------------------------------------------------------------------
 
@@ -85,9 +85,9 @@ void Failover::ready(Connection& connection) {
   fleet_.flush(connection);
 }
 
-void Failover::lost(Connection& connection, const std::string& why) {
+void Failover::lost(Connection& connection, const Loss& loss) {
   Person& person = people_[connection.index];
-  if (fault_ns_ == 0 || !person.measured) Listener::lost(connection, why);
+  if (fault_ns_ == 0 || !person.measured) Listener::lost(connection, loss);
   person.live = false;
   if (!person.away) {
     person.away = true;
@@ -97,7 +97,7 @@ void Failover::lost(Connection& connection, const std::string& why) {
     if (!person.had_before) person.outbox_ns = fault_ns_;
   }
   ++attempts_;
-  if (why.starts_with("cannot connect")) ++refused_;
+  if (loss.error != 0) ++refused_;
   // Half of the clients try the other nodes in one order, half in the reverse order.
   const auto nodes = static_cast<std::uint32_t>(setting_.urls.size());
   fleet_.reopen(connection, connection.node + (connection.index % 2 == 0 ? 1 : nodes - 1));

@@ -33,7 +33,7 @@ class Failover final : public Listener {
 
   void ready(Connection& connection) override;
   bool message(Connection& connection, std::string_view text, std::uint64_t now) override;
-  void lost(Connection& connection, const std::string& why) override;
+  void lost(Connection& connection, const Loss& loss) override;
   void subscribed(Connection&, std::uint64_t) override {}
   void acked(Connection&, std::uint64_t) override {}
   void delivered(Connection&, const Mark&, std::uint64_t) override {}

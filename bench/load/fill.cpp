@@ -6,7 +6,7 @@
 namespace inkmesh::bench {
 
 Fill::Fill(const Setting& setting, const FillCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this), sent_(wanted.drawings) {}
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this), sent_(wanted.drawings) {}
 
 void Fill::publish_next(Connection& author) {
   const std::uint32_t index = author.index;

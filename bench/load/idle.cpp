@@ -1,6 +1,7 @@
 #include "load/idle.h"
 
 #include "generator/clock.h"
+#include "load/event_stream.h"
 
 namespace inkmesh::bench {
 namespace {
@@ -10,7 +11,7 @@ constexpr std::uint64_t kIdleOpenWithin = 120 * kSecond;
 }  // namespace
 
 Idle::Idle(const Setting& setting, const IdleCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this) {}
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this) {}
 
 void Idle::open(std::uint32_t count) {
   const auto nodes = static_cast<std::uint32_t>(setting_.urls.size());
@@ -20,7 +21,7 @@ void Idle::open(std::uint32_t count) {
     if (wanted_.people != 0) ++unsubscribed_;
     const auto client = setting_.prefix + "-" + std::to_string(number);
     if (setting_.streams) {
-      fleet_.follow(number % nodes, client, drawing_of(number));
+      fleet_.follow(number % nodes, client, events_of(drawing_of(number)));
     } else {
       fleet_.open(number % nodes, client);
     }

@@ -4,25 +4,10 @@
 #include <cmath>
 #include <cstdio>
 
+#include "base/json_writer.h"
+
 namespace inkmesh::bench {
 namespace {
-
-std::string quoted(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      std::array<char, 8> escape{};
-      std::snprintf(escape.data(), escape.size(), "\\u%04x", static_cast<unsigned>(c));
-      out += escape.data();
-    } else {
-      out += c;
-    }
-  }
-  return out + '"';
-}
 
 std::string number(double value) {
   if (!std::isfinite(value)) return "null";
@@ -39,14 +24,14 @@ std::string microseconds(std::uint64_t nanoseconds) {
 
 JsonObject& JsonObject::raw(std::string_view key, std::string_view value) {
   if (!body_.empty()) body_ += ',';
-  body_ += quoted(key);
+  body_ += json_string(key);
   body_ += ':';
   body_ += value;
   return *this;
 }
 
 JsonObject& JsonObject::add(std::string_view key, std::string_view value) {
-  return raw(key, quoted(value));
+  return raw(key, json_string(value));
 }
 
 JsonObject& JsonObject::add(std::string_view key, double value) {
@@ -56,7 +41,7 @@ JsonObject& JsonObject::add(std::string_view key, double value) {
 JsonObject& JsonObject::add(std::string_view key, const std::vector<std::string>& values) {
   std::string list;
   for (const auto& value : values)
-    list += (list.empty() ? "" : ",") + quoted(value);
+    list += (list.empty() ? "" : ",") + json_string(value);
   return raw(key, "[" + list + "]");
 }
 

@@ -7,10 +7,12 @@
 #include <functional>
 #include <iostream>
 
-#include "generator/net.h"
+#include "common/net.h"
 #include "load/catchup.h"
 #include "load/churn.h"
 #include "load/crowd.h"
+#include "load/dialects.h"
+#include "load/drawing_run.h"
 #include "load/failover.h"
 #include "load/fill.h"
 #include "load/idle.h"
@@ -27,6 +29,18 @@ constexpr const char* kAbout =
     "Prints `ready` (all clients have subscribed), `begin` and `end` (of the measured window), then the result as a "
     "line\n"
     "of JSON. Exit codes: 0 the result is valid, 1 the run failed, 2 the command line is wrong.\n";
+
+Target target_at(const std::string& url) {
+  const auto scheme = url.find("://");
+  const auto start = scheme == std::string::npos ? 0 : scheme + 3;
+  Target target;
+  target.endpoint = Endpoint::of(parse_address(url));
+  target.headers = [host = url.substr(start, url.find('/', start) - start)](std::uint32_t) {
+    return "Host: " + host + "\r\n";
+  };
+  target.spreads_sources = true;
+  return target;
+}
 
 class Program {
  public:
@@ -72,6 +86,8 @@ class Program {
     const auto* const chosen = app_.get_subcommands().front();
     Result outcome;
     try {
+      for (const auto& url : setting_.urls)
+        setting_.targets.push_back(target_at(url));
       outcome = workloads_.at(chosen->get_name())();
     } catch (const std::exception& error) {
       outcome.failures.emplace_back(error.what());
@@ -120,7 +136,7 @@ class Program {
 
   void fanout_options() {
     auto* sub = workload("fanout", "One drawing with many subscribers",
-                         [this] { return Drawing(setting_, fanout(fanout_)).run(); });
+                         [this] { return run_drawing(setting_, fanout(fanout_)); });
     sub->add_option("--subscribers", fanout_.subscribers)->capture_default_str();
     sub->add_option("--publishers", fanout_.publishers)->capture_default_str();
     sub->add_option("--rate", fanout_.rate, "Strokes a second of all publishers together; 0: closed loop")
@@ -137,7 +153,7 @@ class Program {
   void mesh_options() {
     auto* sub = workload("mesh", "Many drawings with a few people each, at all nodes", [this] {
       mesh_.nodes = static_cast<std::uint32_t>(setting_.urls.size());
-      return Drawing(setting_, mesh(mesh_)).run();
+      return run_drawing(setting_, mesh(mesh_));
     });
     sub->add_option("--drawings", mesh_.drawings)->capture_default_str();
     sub->add_option("--people", mesh_.people, "People in each drawing, each at another node")->capture_default_str();
@@ -148,7 +164,7 @@ class Program {
 
   void latency_options() {
     auto* sub = workload("latency", "One author at the first node, one reader at the second",
-                         [this] { return Drawing(setting_, fanout(latency_)).run(); });
+                         [this] { return run_drawing(setting_, fanout(latency_)); });
     latency_ = {.subscribers = 1, .publishers = 1, .rate = 100, .publish_at = 0, .subscribe_at = 1};
     sub->add_option("--rate", latency_.rate, "Strokes a second")->capture_default_str();
     sub->add_option("--subscribe-at", latency_.subscribe_at, "The subscriber's node")->capture_default_str();
@@ -165,7 +181,7 @@ class Program {
   void ingest_options() {
     auto* sub = workload("ingest", "Authors without readers: storage and acknowledgements", [this] {
       ingest_.nodes = static_cast<std::uint32_t>(setting_.urls.size());
-      return Drawing(setting_, ingest(ingest_)).run();
+      return run_drawing(setting_, ingest(ingest_));
     });
     sub->add_option("--publishers", ingest_.publishers)->capture_default_str();
     sub->add_option("--channels", ingest_.channels)->capture_default_str();

@@ -2,10 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "generator/drawing.h"
 
 namespace inkmesh::bench {
+
+struct DrawingPlan {
+  std::vector<Member> members;
+  std::uint32_t channels = 1;
+  double rate = 0;           ///< as in Round
+  std::uint32_t window = 1;  ///< as in Round
+};
 
 struct FanoutCase {
   std::uint32_t subscribers = 500;

@@ -8,7 +8,7 @@
 namespace inkmesh::bench {
 
 Reconnect::Reconnect(const Setting& setting, const ReconnectCase& wanted)
-    : setting_(setting), wanted_(wanted), fleet_(setting.urls, *setting.dialect, *this), live_(wanted.clients) {}
+    : setting_(setting), wanted_(wanted), fleet_(setting.targets, *setting.dialect, *this), live_(wanted.clients) {}
 
 void Reconnect::ready(Connection& connection) {
   fleet_.subscribe(connection, setting_.prefix + "-drawing-" + std::to_string(connection.index / wanted_.people));
@@ -25,8 +25,8 @@ void Reconnect::delivered(Connection&, const Mark&, std::uint64_t) {
   throw RunFailed("received a stroke although nobody draws");
 }
 
-void Reconnect::lost(Connection& connection, const std::string& why) {
-  if (killed_ns_ == 0) Listener::lost(connection, why);
+void Reconnect::lost(Connection& connection, const Loss& loss) {
+  if (killed_ns_ == 0) Listener::lost(connection, loss);
   if (live_[connection.index]) {
     live_[connection.index] = false;
     ++missing_;

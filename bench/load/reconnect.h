@@ -26,7 +26,7 @@ class Reconnect final : public Listener {
   void subscribed(Connection& connection, std::uint64_t now) override;
   void acked(Connection&, std::uint64_t) override {}
   void delivered(Connection& connection, const Mark& mark, std::uint64_t now) override;
-  void lost(Connection& connection, const std::string& why) override;
+  void lost(Connection& connection, const Loss& loss) override;
 
  private:
   void wait_for_all(double seconds, const char* what);

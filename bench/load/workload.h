@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "generator/dialect.h"
+#include "generator/fleet.h"
 #include "load/json.h"
 #include "load/links.h"
 #include "load/result.h"
@@ -19,6 +20,7 @@ struct Setting {
   std::string dialect_name = "inkmesh";
   std::unique_ptr<Dialect> dialect;
   std::vector<std::string> urls;
+  std::vector<Target> targets;  ///< one for each URL
   Processes processes;
   Links links;   ///< the mesh ports of the nodes
   Links gossip;  ///< the gossip ports of the nodes

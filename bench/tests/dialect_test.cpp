@@ -1,7 +1,7 @@
 // Tests of subscriptions with a cursor, and of the acknowledgements of JetStream.
 #include <gtest/gtest.h>
 
-#include "generator/dialect.h"
+#include "load/dialects.h"
 
 namespace inkmesh::bench::dialect_test {
 namespace {

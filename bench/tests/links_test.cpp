@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "generator/net.h"
+#include "common/net.h"
 
 namespace inkmesh::bench::links_test {
 namespace {
@@ -20,7 +20,7 @@ class LinksTest : public testing::Test {
     socklen_t size = sizeof(address);
     getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
     port = ntohs(address.sin_port);
-    there = connect_to(address);
+    there = connect_to(Endpoint::of(address));
     while (here < 0)
       here = accept_from(listener_);
   }

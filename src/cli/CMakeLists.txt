@@ -29,12 +29,12 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/shipped_files.cpp PROPER
 target_compile_options(inkmesh_cli PRIVATE ${INKMESH_LESS_OPTIMIZED})
 # The command line is parsed once. Optimizing CLI11's templates would only double the time to compile them.
 set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)
-target_link_libraries(inkmesh_cli PUBLIC inkmesh_wiring inkmesh_http_client PRIVATE inkmesh_access inkmesh_config inkmesh_store inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
+target_link_libraries(inkmesh_cli PUBLIC inkmesh_wiring inkmesh_http_client inkmesh_generator PRIVATE inkmesh_access inkmesh_config inkmesh_store inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
 
 add_executable(inkmesh ../main.cpp)
 # Of a template or inline function that several objects have, the linker keeps the first copy. From libraries alone it would take the
 # commands first, and every stroke would run through their unoptimized copies. So the code that strokes pass through comes before them.
-set(link_order ${INKMESH_STROKE_FOLDERS} documents yjs access)
+set(link_order ${INKMESH_STROKE_FOLDERS} documents yjs access generator)
 set(without_strokes surveys config http_client wiring cli)
 set(forgotten ${INKMESH_FOLDERS})
 list(REMOVE_ITEM forgotten ${link_order} ${without_strokes})

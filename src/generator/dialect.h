@@ -52,7 +52,7 @@ class Dialect {
   virtual Answer read(std::string_view message) const = 0;
 };
 
-/// `name`: inkmesh, floor, ws-redis, socketio, nats or jetstream. Returns nullptr for other names.
-std::unique_ptr<Dialect> make_dialect(std::string_view name);
+/// `token`: for all connections; empty: none.
+std::unique_ptr<Dialect> make_inkmesh_dialect(const std::string& token = {});
 
 }  // namespace inkmesh::bench

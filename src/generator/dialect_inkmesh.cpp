@@ -1,11 +1,15 @@
 // The protocol of inkmesh (docs/reference/protocol.md).
-#include "load/dialects.h"
+#include "base/json_writer.h"
+#include "base/text.h"
+#include "generator/dialect.h"
 
 namespace inkmesh::bench {
 namespace {
 
 class Inkmesh final : public Dialect {
  public:
+  explicit Inkmesh(const std::string& token) : token_field_(token.empty() ? "" : R"(,"token":)" + json_string(token)) {}
+
   std::string path() const override {
     return "/ws";
   }
@@ -18,7 +22,9 @@ class Inkmesh final : public Dialect {
   void hello(std::string_view client, std::string& message) const override {
     message += R"({"type":"hello","client":")";
     message += client;
-    message += R"("})";
+    message += '"';
+    message += token_field_;
+    message += '}';
   }
   bool waits_for_welcome() const override {
     return true;
@@ -52,21 +58,24 @@ class Inkmesh final : public Dialect {
   }
   Answer read(std::string_view message) const override {
     constexpr std::string_view kStart = R"({"type":")";
-    if (!message.starts_with(kStart)) return {Answer::Kind::failed, {}};
+    if (!starts_with(message, kStart)) return {Answer::Kind::failed, {}};
     message.remove_prefix(kStart.size());
-    if (message.starts_with("stroke")) return {};
-    if (message.starts_with("ack\"")) return {Answer::Kind::acked, {}};
-    if (message.starts_with("live\"")) return {Answer::Kind::subscribed, {}};
-    if (message.starts_with("welcome\"")) return {Answer::Kind::ready, {}};
-    if (message.starts_with("error\"")) return {Answer::Kind::failed, {}};
+    if (starts_with(message, "stroke")) return {};
+    if (starts_with(message, "ack\"")) return {Answer::Kind::acked, {}};
+    if (starts_with(message, "live\"")) return {Answer::Kind::subscribed, {}};
+    if (starts_with(message, "welcome\"")) return {Answer::Kind::ready, {}};
+    if (starts_with(message, "error\"")) return {Answer::Kind::failed, {}};
     return {};
   }
+
+ private:
+  const std::string token_field_;
 };
 
 }  // namespace
 
-std::unique_ptr<Dialect> make_inkmesh_dialect() {
-  return std::make_unique<Inkmesh>();
+std::unique_ptr<Dialect> make_inkmesh_dialect(const std::string& token) {
+  return std::make_unique<Inkmesh>(token);
 }
 
 }  // namespace inkmesh::bench

@@ -1,7 +1,6 @@
 #include "generator/histogram.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 namespace inkmesh::bench {
@@ -14,7 +13,7 @@ constexpr std::size_t kBuckets = (65 - kBits) * kPerOctave;
 // Values under 64 have a bucket each; above, the highest bit names the octave and the six below it the bucket.
 std::size_t bucket_of(std::uint64_t value) {
   if (value < kPerOctave) return value;
-  const auto shift = static_cast<unsigned>(std::bit_width(value)) - kBits - 1;
+  const auto shift = 63 - static_cast<unsigned>(__builtin_clzll(value)) - kBits;
   return shift * kPerOctave + (value >> shift);
 }
 
@@ -33,6 +32,21 @@ void Histogram::add(std::uint64_t value) {
   ++count_;
   max_ = std::max(max_, value);
   sum_ += static_cast<double>(value);
+}
+
+void Histogram::add(const Histogram& other) {
+  for (std::size_t i = 0; i < buckets_.size(); ++i)
+    buckets_[i] += other.buckets_[i];
+  count_ += other.count_;
+  max_ = std::max(max_, other.max_);
+  sum_ += other.sum_;
+}
+
+std::uint64_t Histogram::count_up_to(std::uint64_t value) const {
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i <= bucket_of(value); ++i)
+    count += buckets_[i];
+  return count;
 }
 
 double Histogram::mean() const {

@@ -12,6 +12,7 @@ class Histogram {
   Histogram();
 
   void add(std::uint64_t value);
+  void add(const Histogram& other);
 
   std::uint64_t count() const {
     return count_;
@@ -20,6 +21,8 @@ class Histogram {
     return max_;
   }
   double mean() const;
+  /// The number of values up to the end of the bucket of `value`.
+  std::uint64_t count_up_to(std::uint64_t value) const;
 
   /// The quantile `share` (0 to 1), rounded up to the end of its bucket.
   std::uint64_t at(double share) const;

@@ -17,7 +17,7 @@ Ledger::Channel& Ledger::channel(std::uint32_t number) {
 std::uint32_t Ledger::add_publisher(std::uint32_t number) {
   auto& all = channel(number).publishers;
   const auto index = static_cast<std::uint32_t>(publishers_.size());
-  publishers_.push_back({.channel = number, .slot = static_cast<std::uint32_t>(all.size()), .sent = 0});
+  publishers_.push_back({number, static_cast<std::uint32_t>(all.size()), 0});
   all.push_back(index);
   return index;
 }
@@ -25,7 +25,7 @@ std::uint32_t Ledger::add_publisher(std::uint32_t number) {
 std::uint32_t Ledger::add_subscriber(std::uint32_t number) {
   Channel& to = channel(number);
   ++to.subscribers;
-  subscribers_.push_back({.channel = number, .first = next_.size()});
+  subscribers_.push_back({number, next_.size()});
   for (const auto publisher : to.publishers)
     next_.push_back(publishers_[publisher].sent + 1);
   return static_cast<std::uint32_t>(subscribers_.size() - 1);
@@ -60,17 +60,28 @@ bool Ledger::count_wrong(std::uint32_t subscriber, std::uint32_t publisher, std:
   return false;
 }
 
-std::string Ledger::verdict() const {
+Faults Ledger::faults() const {
+  return {expected_total_ - delivered_, repeated_, reordered_, foreign_};
+}
+
+void Faults::add(const Faults& other) {
+  lost += other.lost;
+  repeated += other.repeated;
+  reordered += other.reordered;
+  foreign += other.foreign;
+}
+
+std::string Faults::text() const {
   std::string text;
   const auto add = [&text](std::uint64_t count, const char* what) {
     if (count == 0) return;
     if (!text.empty()) text += ", ";
     text += std::to_string(count) + " " + what;
   };
-  add(expected_total_ - delivered_, "lost");
-  add(repeated_, "repeated");
-  add(reordered_, "out of order");
-  add(foreign_, "of another channel or publisher");
+  add(lost, "lost");
+  add(repeated, "repeated");
+  add(reordered, "out of order");
+  add(foreign, "of another channel or publisher");
   return text;
 }
 

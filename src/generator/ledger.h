@@ -8,12 +8,24 @@
 
 namespace inkmesh::bench {
 
+/// Numbers of deliveries.
+struct Faults {
+  void add(const Faults& other);
+  /// Such as "2 lost, 1 repeated". Empty if there is none.
+  std::string text() const;
+
+  std::uint64_t lost = 0;
+  std::uint64_t repeated = 0;
+  std::uint64_t reordered = 0;
+  std::uint64_t foreign = 0;  ///< of a stroke that nobody has drawn in that channel
+};
+
 class Ledger {
  public:
   /// Adds a publisher and returns its number, which its strokes carry.
   std::uint32_t add_publisher(std::uint32_t channel);
   /// Adds a subscriber, which must receive all later strokes of the channel and no earlier ones. Add all publishers
-  /// first.
+  /// of the channel first.
   std::uint32_t add_subscriber(std::uint32_t channel);
 
   /// The next sequence number of the publisher, from 1.
@@ -27,7 +39,7 @@ class Ledger {
     if (publisher >= publishers_.size()) return count_foreign();
     const auto& from = publishers_[publisher];
     auto& to = subscribers_[subscriber];
-    if (from.channel != to.channel) return count_foreign();
+    if (from.channel != to.channel || seq > from.sent) return count_foreign();
     std::uint32_t& expected = next_[to.first + from.slot];
     if (seq != expected) return count_wrong(subscriber, publisher, seq, expected);
     ++expected;
@@ -50,7 +62,19 @@ class Ledger {
   }
 
   /// Empty if everything is right. Otherwise the number of strokes that are lost, repeated, out of order or unexpected.
-  std::string verdict() const;
+  std::string verdict() const {
+    return faults().text();
+  }
+  /// All that has not arrived counts as lost.
+  Faults faults() const;
+  /// The deliveries that have not arrived, although a later one of their publisher has.
+  std::uint64_t skipped() const {
+    return missing_.size();
+  }
+  /// The other deliveries that have not arrived.
+  std::uint64_t awaited() const {
+    return expected_total_ - delivered_ - skipped();
+  }
 
  private:
   struct Publisher {

@@ -1,26 +1,23 @@
 #include "generator/net.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <netinet/tcp.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <stdexcept>
+
+#include "generator/clock.h"
 
 namespace inkmesh::bench {
 namespace {
 
-constexpr int kBacklog = 4096;
-
-// Disables Nagle's algorithm, which would delay small strokes.
-void no_delay(int fd) {
-  const int on = 1;
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+bool is_loopback(const Endpoint& endpoint) {
+  sockaddr_in address{};
+  std::memcpy(&address, &endpoint.address, sizeof address);
+  return address.sin_family == AF_INET && ntohl(address.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
 int give_up(int fd) {
@@ -32,45 +29,24 @@ int give_up(int fd) {
 
 }  // namespace
 
-sockaddr_in parse_address(std::string_view text) {
-  const std::string whole(text);
-  if (const auto scheme = text.find("://"); scheme != std::string_view::npos) text.remove_prefix(scheme + 3);
-  text = text.substr(0, text.find('/'));
-  const auto colon = text.rfind(':');
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  std::uint16_t port = 0;
-  if (colon != std::string_view::npos) {
-    std::string host(text.substr(0, colon));
-    if (host == "localhost") host = "127.0.0.1";
-    const auto [end, error] = std::from_chars(text.data() + colon + 1, text.data() + text.size(), port);
-    if (error == std::errc{} && end == text.data() + text.size() &&
-        inet_pton(AF_INET, host.c_str(), &address.sin_addr) == 1) {
-      address.sin_port = htons(port);
-      return address;
-    }
-  }
-  throw std::runtime_error(whole + ": expected an IPv4 address and a port such as ws://127.0.0.1:8081");
+Endpoint endpoint_at(const std::string& ip, std::uint16_t port) {
+  sockaddr_in four{};
+  four.sin_family = AF_INET;
+  four.sin_port = htons(port);
+  if (inet_pton(AF_INET, ip.c_str(), &four.sin_addr) == 1) return Endpoint::of(four);
+  sockaddr_in6 six{};
+  six.sin6_family = AF_INET6;
+  six.sin6_port = htons(port);
+  if (inet_pton(AF_INET6, ip.c_str(), &six.sin6_addr) == 1) return Endpoint::of(six);
+  throw std::runtime_error(ip + " is no IP address");
 }
 
-int listen_at(const sockaddr_in& address) {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  if (fd < 0 || bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
-      listen(fd, kBacklog) != 0) {
-    throw std::runtime_error("cannot listen at port " + std::to_string(ntohs(address.sin_port)) + ": " +
-                             std::strerror(errno));
-  }
-  return fd;
-}
-
-int connect_to(const sockaddr_in& address, int receive_buffer, std::uint32_t source) {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+int connect_to(const Endpoint& endpoint, int receive_buffer, std::uint32_t source) {
+  const int fd = socket(endpoint.address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return -1;
   no_delay(fd);
   if (receive_buffer != 0) setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer, sizeof(receive_buffer));
-  if (source != 0 && ntohl(address.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET) {
+  if (source != 0 && is_loopback(endpoint)) {
     const int on = 1;
     sockaddr_in own{};
     own.sin_family = AF_INET;
@@ -78,16 +54,15 @@ int connect_to(const sockaddr_in& address, int receive_buffer, std::uint32_t sou
     setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
     if (bind(fd, reinterpret_cast<const sockaddr*>(&own), sizeof(own)) != 0) return give_up(fd);
   }
-  if (connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 && errno != EINPROGRESS) {
+  if (connect(fd, reinterpret_cast<const sockaddr*>(&endpoint.address), endpoint.size) != 0 && errno != EINPROGRESS) {
     return give_up(fd);
   }
   return fd;
 }
 
-int accept_from(int listener) {
-  const int fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (fd >= 0) no_delay(fd);
-  return fd;
+void no_delay(int fd) {
+  const int on = 1;
+  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 
 int socket_error(int fd) {
@@ -97,13 +72,16 @@ int socket_error(int fd) {
   return error;
 }
 
-std::uint64_t raise_descriptor_limit() {
-  rlimit limit{};
-  getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-  getrlimit(RLIMIT_NOFILE, &limit);
-  return limit.rlim_cur;
+std::uint64_t round_trip_ns(int fd) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_rtt * kMicrosecond : 0;
+}
+
+void reset_socket(int fd) {
+  const linger none{1, 0};
+  setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+  close(fd);
 }
 
 }  // namespace inkmesh::bench

@@ -89,6 +89,19 @@ TEST_F(LedgerTest, RepeatedStrokeDoesNotReplaceALostOne) {
   EXPECT_EQ(ledger.verdict(), "1 lost, 1 repeated");
 }
 
+TEST_F(LedgerTest, StrokeThatWasNeverDrawnIsWrong) {
+  EXPECT_FALSE(ledger.delivered(third, elsewhere, 4'000'000'000));
+  EXPECT_EQ(ledger.verdict(), "1 of another channel or publisher");
+}
+
+TEST_F(LedgerTest, SkippedStrokeIsNotAwaited) {
+  for (int i = 0; i < 4; ++i)
+    ledger.next_seq(elsewhere);
+  ledger.delivered(third, elsewhere, 2);
+  EXPECT_EQ(ledger.skipped(), 1U);
+  EXPECT_EQ(ledger.awaited(), 2U);
+}
+
 TEST_F(LedgerTest, StrokeOfAnotherChannelIsWrong) {
   ledger.next_seq(ann);
   EXPECT_FALSE(ledger.delivered(third, ann, 1));

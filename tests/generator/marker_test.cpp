@@ -9,7 +9,7 @@
 namespace inkmesh::bench::marker_test {
 namespace {
 
-constexpr Mark kMark{.publisher = 0xabc123, .seq = 4'000'000'001, .due_ns = 0x0123456789abcdef};
+constexpr Mark kMark{0xabc123, 4'000'000'001, 0x0123456789abcdef};
 
 TEST(Marker, IsUnchangedAfterWritingAndReading) {
   std::string text;
@@ -27,7 +27,7 @@ TEST(Marker, IsUnchangedAfterWritingAndReading) {
 TEST(Marker, FindsAllInABatch) {
   std::string batch;
   for (std::uint32_t seq = 1; seq <= 50; ++seq)
-    append_stroke({.publisher = 3, .seq = seq, .due_ns = seq}, batch);
+    append_stroke({3, seq, seq}, batch);
   std::size_t from = 0;
   Mark mark;
   for (std::uint32_t seq = 1; seq <= 50; ++seq) {
@@ -56,7 +56,7 @@ TEST(Marker, IgnoresSimilarText) {
 TEST(Marker, StrokesAreAboutTwoHundredBytes) {
   for (std::uint32_t seq = 1; seq < 100; ++seq) {
     std::string stroke;
-    append_stroke({.publisher = 1, .seq = seq, .due_ns = 1}, stroke);
+    append_stroke({1, seq, 1}, stroke);
     EXPECT_GE(stroke.size(), 150U);
     EXPECT_LE(stroke.size(), 250U);
   }
@@ -66,7 +66,7 @@ TEST(Marker, EachStrokeHasItsOwnPoints) {
   std::set<std::string> paths;
   for (std::uint32_t i = 0; i < 10'000; ++i) {
     std::string stroke;
-    append_stroke({.publisher = i / 100, .seq = i % 100, .due_ns = 1}, stroke);
+    append_stroke({i / 100, i % 100, 1}, stroke);
     paths.insert(stroke.substr(stroke.find("pts")));
   }
   EXPECT_EQ(paths.size(), 10'000U);

@@ -34,6 +34,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'wire': (),
     'access': (),
     'http_client': ('access/certificate.h', 'access/openssl.h', 'access/tls.h'),
+    'generator': ('access/openssl.h',),
     'services/yjs': ('access/encoding.h',),
     'net': ('access',),
     'mesh': ('net', 'wire'),
@@ -65,7 +66,8 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'cli/apply': ('cli/init', 'cli/admin'),
     'cli/dev': ('cli/common', 'server/http_reader.h'),
     'cli/backup': ('cli/drawings', 'cli/admin', 'store', 'wire', 'node/status/backup_record.h'),
-    'cli': ('cli/backup', 'cli/drawings', 'cli/admin', 'cli/dev', 'cli/apply'),
+    'cli/bench': ('cli/admin', 'generator'),
+    'cli': ('cli/backup', 'cli/bench', 'cli/drawings', 'cli/admin', 'cli/dev', 'cli/apply'),
     '': ('cli/program.h',),
 }
 

@@ -1,0 +1,2 @@
+inkmesh_library(inkmesh_generator)
+target_link_libraries(inkmesh_generator PRIVATE inkmesh_access)
