@@ -11,8 +11,8 @@
 #include <string>
 
 #include "generator/clock.h"
-#include "load/json.h"
 #include "generator/strokes.h"
+#include "load/json.h"
 
 namespace inkmesh::bench {
 namespace {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "inkmesh/stroke.h"
 #include "generator/strokes.h"
+#include "inkmesh/stroke.h"
 
 namespace inkmesh::bench {
 

@@ -40,6 +40,7 @@ inline constexpr const char* kFooter =
     "'inkmesh tail --once' and 'inkmesh clear' exit with 0, unless another channel was probably meant),\n"
     "4 and 5 'inkmesh status --check' or 'inkmesh backup --check' has found problems, or cannot tell,\n"
     "5 also: a backup, or the output of 'inkmesh list' or 'inkmesh changes', may be incomplete,\n"
+    "6 'inkmesh bench' found a stroke that was lost, repeated or out of order,\n"
     "70 a node stopped at once, because continuing could have lost or duplicated strokes.";
 
 inline constexpr const char* kNodeHelp = R"(Run one node of a cluster
@@ -175,6 +176,20 @@ them. With single sign-on, lock her out at the proxy first, or her browser signs
   inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7
 
 Give all links of a drawing one id, with 'inkmesh token --jti'. Then one command ends all of them.
+)";
+
+inline constexpr const char* kBenchHelp = R"(Measure a running cluster
+
+Simulated people draw in groups, and every delivery is checked. Latency counts from the time at which a stroke was due.
+With --ramp, the command finds how many people the cluster carries, and names the bottleneck.
+
+  inkmesh bench https://draw.example.org
+  inkmesh bench --ramp --limit 50
+
+It asks before it loads a cluster that is in use. It draws only in drawings of its own, and deletes them, also after
+Ctrl-C. In a cluster with tokens it needs the right admin on *. See docs/operating/measuring.md.
+
+The exit code is 6 if a stroke was lost, repeated or out of order, and 1 if the run failed in another way.
 )";
 
 inline constexpr const char* kGiveUpHelp = R"(Continue without removed nodes whose disks are lost

@@ -318,6 +318,29 @@ void describe_verify(CLI::App& command, VerifyArguments& arguments) {
   command.add_flag("-q,--quiet", arguments.quiet, "Print only damage and failures");
 }
 
+void describe_bench(CLI::App& command, BenchArguments& arguments) {
+  add_url(command, arguments.url);
+  command.add_flag("--stay", arguments.stay, "Use only this address, even if it is that of one node");
+  add_token(command, arguments.token);
+  const auto add_count = [&command](const char* name, std::uint32_t& value, const char* help, const char* type,
+                                    const char* unit, std::uint64_t max) {
+    return add(command, name, value, help, type)->check(number_of(unit, 1, max))->capture_default_str();
+  };
+  add_count("--people", arguments.people, "People who draw; with --ramp, in the first step", "N", "people", 1'000'000);
+  add_count("--group", arguments.group, "People in each drawing", "N", "people", 1'000);
+  add(command, "--rate", arguments.rate, "Strokes per second of each person", "N")
+      ->check(CLI::Range(0.01, 1e4))
+      ->capture_default_str();
+  add_count("--seconds", arguments.seconds, "Measured time of each step", "SECONDS", "seconds", 3'600);
+  CLI::Option* const ramp = command.add_flag("--ramp", arguments.ramp, "Add people until the latency passes the limit");
+  add_count("--limit", arguments.limit_ms, "With --ramp: the limit for the p99 latency", "MS", "milliseconds", 60'000)
+      ->needs(ramp);
+  CLI::Option* const json = command.add_flag("--json", arguments.json, "Print the result as JSON");
+  command.add_flag("-y,--yes", arguments.yes, "Do not ask if the cluster is in use");
+  command.add_flag("--clean", arguments.clean, "Only delete the drawings of runs that were killed")
+      ->excludes(ramp, json);
+}
+
 void describe_give_up(CLI::App& command, GiveUpArguments& arguments) {
   add_url(command, arguments.url);
   add(command, "NODE", arguments.nodes, "Ids of all removed nodes that are down", "");
@@ -571,6 +594,7 @@ int run_program(int argc, char** argv) {
               at_target<kChanges, RevokeArguments, run_revoke>);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
   add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
+  add_command(program, chosen, "bench", kBenchHelp, describe_bench, run_bench);
   add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up,
               at_target<kChanges, GiveUpArguments, run_give_up_any>);
   add_command(program, chosen, "tail", kTailHelp, describe_tail, at_target<kRunsLong, TailArguments, run_tail>);

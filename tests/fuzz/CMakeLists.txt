@@ -34,7 +34,7 @@ if(NOT INKMESH_SANITIZE)
   endforeach()
 elseif(INKMESH_SANITIZE MATCHES address)
   # The fuzzers share the libraries with the tests. Those that have parsers report their coverage.
-  foreach(library base model wire access yjs store server config node services cli)
+  foreach(library base model wire access generator yjs store server config node services cli)
     target_compile_options(inkmesh_${library} PRIVATE -fsanitize=fuzzer-no-link)
   endforeach()
   add_custom_target(fuzzers)

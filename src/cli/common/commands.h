@@ -20,6 +20,7 @@ constexpr int kHasProblems = 4;
 /// Of `inkmesh status --check`: no problem is known, but not every node gave its status. Of `inkmesh list` and `inkmesh changes`: the
 /// output may be incomplete. Of `inkmesh backup` and `inkmesh restore`: strokes may be missing.
 constexpr int kCannotTell = 5;
+constexpr int kWrongDelivery = 6;  ///< of `inkmesh bench`: a stroke was lost, repeated or out of order
 
 struct NodeArguments {
   std::string config;
@@ -100,6 +101,21 @@ struct RevokeArguments {
   std::string before = "now";  ///< or a time
   bool all = false;            ///< with `token_id`, in place of `before`
   bool json = false;
+};
+
+struct BenchArguments {
+  std::string url;
+  std::string token;
+  bool stay = false;
+  std::uint32_t people = 300;  ///< with `ramp`: of the first step
+  std::uint32_t group = 3;     ///< people in a drawing
+  double rate = 5;             ///< strokes a second of each person
+  std::uint32_t seconds = 10;  ///< that are measured in each step
+  bool ramp = false;
+  std::uint32_t limit_ms = 100;
+  bool json = false;
+  bool yes = false;
+  bool clean = false;  ///< only delete what earlier runs have left
 };
 
 struct RestartArguments {
@@ -243,6 +259,7 @@ int run_restart(const RestartArguments& arguments);
 int run_status(const StatusArguments& given);
 int run_verify(const VerifyArguments& arguments);
 int run_give_up(const GiveUpArguments& arguments);
+int run_bench(const BenchArguments& arguments);
 int run_tail(const TailArguments& arguments);
 int run_draw(const DrawArguments& arguments);
 int run_export(const ExportArguments& arguments);

@@ -22,17 +22,21 @@ constexpr const char* kSocketKey = "dGhlIHNhbXBsZSBub25jZQ==";
 constexpr const char* kSocketAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=";
 
 std::string handshake_for(const NodeUrl& url) {
-  // As libcurl and browsers do, because proxies choose a server by this header.
-  std::string host = format_address(url.address);
-  if (url.address.port == (url.tls ? 443 : 80)) host.erase(host.rfind(':'));
-  const std::string login = login_header(url);
-  return "GET " + url.path + "/ws HTTP/1.1\r\nHost: " + host + "\r\n" + (login.empty() ? "" : login + "\r\n") +
-         "User-Agent: inkmesh\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+  return "GET " + url.path + "/ws HTTP/1.1\r\n" + site_headers(url) +
+         "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
          "Sec-WebSocket-Key: " +
          kSocketKey + "\r\nSec-WebSocket-Protocol: inkmesh.v1\r\n\r\n";
 }
 
 }  // namespace
+
+std::string site_headers(const NodeUrl& url) {
+  // As libcurl and browsers do, because proxies choose a server by this header.
+  std::string host = format_address(url.address);
+  if (url.address.port == (url.tls ? 443 : 80)) host.erase(host.rfind(':'));
+  const std::string login = login_header(url);
+  return "Host: " + host + "\r\n" + (login.empty() ? "" : login + "\r\n") + "User-Agent: inkmesh\r\n";
+}
 
 std::optional<unsigned> http_status_of(std::string_view answer) {
   const bool is_http = answer.size() >= 12 && answer.substr(0, 7) == "HTTP/1.";

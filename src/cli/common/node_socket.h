@@ -21,6 +21,9 @@ struct TakesNoClients : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// The headers that any request to this address has, each with its line end.
+std::string site_headers(const NodeUrl& url);
+
 /// The HTTP status in the first bytes of an answer; nothing if they are not HTTP.
 std::optional<unsigned> http_status_of(std::string_view answer);
 

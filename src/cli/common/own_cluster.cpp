@@ -106,6 +106,10 @@ std::string first_answering(const std::vector<std::string>& urls, const std::fun
 }
 
 std::string own_admin_token(const ClusterConfig& cluster, std::int64_t days) {
+  return own_token(cluster, "*", "admin", days);
+}
+
+std::string own_token(const ClusterConfig& cluster, const std::string& channels, const char* right, std::int64_t days) {
   if (!cluster.auth) return {};
   const std::vector<TokenKeySettings>& keys = cluster.auth->keys;
   const auto secret = std::find_if(keys.begin(), keys.end(), [](const TokenKeySettings& key) {
@@ -118,7 +122,7 @@ std::string own_admin_token(const ClusterConfig& cluster, std::int64_t days) {
       .member("aud", cluster.auth->audience)
       .member("iat", now)
       .member("exp", now + days * access::kSecondsOfDay);
-  claims.key("channels").begin_object().member("*", "admin").end_object();
+  claims.key("channels").begin_object().member(channels, right).end_object();
   const auto signing = access::checking_keys(TokenAlgorithm::hs256, access::read_file(secret->file));
   return access::sign_token(claims.end_object().take(), signing.keys.front().signature, secret->id);
 }

@@ -32,6 +32,9 @@ std::string first_answering(const std::vector<std::string>& urls, const std::fun
 
 /// A token with `admin` on `*`, signed with the first secret of the file that this user can read. Empty if there is none.
 std::string own_admin_token(const ClusterConfig& cluster, std::int64_t days = 1);
+/// The same with another right, on a channel or a pattern.
+std::string own_token(const ClusterConfig& cluster, const std::string& channels, const char* right,
+                      std::int64_t days = 1);
 
 /// Throws std::runtime_error unless `status`, the answer of `url` to /status, is from a node of this cluster. Another cluster may have the
 /// same private addresses, but advertises another URL.

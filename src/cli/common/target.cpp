@@ -89,7 +89,7 @@ Target target_at(const std::string& url, const std::string& token, unsigned purp
     trust_certificate_of(own);
     if (!token.empty()) break;
     const std::string own_token = unasked_token(own, url, purpose);
-    if (!own_token.empty() && !is_refused(url, own_token)) return {url, own_token};
+    if (!own_token.empty() && !is_refused(url, own_token)) return {url, own_token, {}, own.config};
   }
   return {url, token};
 }
@@ -130,6 +130,7 @@ Target target_in(OwnCluster cluster, const std::string& token, unsigned purpose)
     target.url = token_urls_of(own).front();
     target.token = target.url == urls.front() ? *first_token : token;
   }
+  if (token.empty() && !target.token.empty()) target.signer = own.config;
   if ((purpose & kChanges) != 0 || (own.is_folder && ::isatty(STDERR_FILENO) == 1))
     std::cerr << "Cluster: " << token_urls_of(own).front() << ", from " << own.source << '\n';
   return target;

@@ -20,8 +20,9 @@ enum Purpose : unsigned {
 
 struct Target {
   std::string url;
-  std::string token;                   ///< empty: none
-  std::optional<OwnCluster> own = {};  ///< nothing: the operator gave the URL
+  std::string token;                         ///< empty: none
+  std::optional<OwnCluster> own = {};        ///< nothing: the operator gave the URL
+  std::optional<ClusterConfig> signer = {};  ///< whose secret has signed `token`; nothing: the operator gave it
 };
 
 /// `url`: an address, a folder of `inkmesh init`, or empty for find_own_cluster(). `token`: empty for one with `admin` on `*`, if the cluster's

@@ -1,4 +1,5 @@
 e2e_test(command_arguments)
+e2e_test(command_bench)
 e2e_test(command_connections)
 e2e_test(command_escapes)
 e2e_test(command_excalidraw BROWSER)
