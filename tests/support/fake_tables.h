@@ -75,14 +75,15 @@ class FakeTables : public TableStore {
   std::optional<Checked> check_part(const std::string& /*from*/) override {
     return std::nullopt;
   }
+  /// As a store without an index.
+  std::optional<SizePage> sizes(const SizesWanted& /*wanted*/) override {
+    return std::nullopt;
+  }
 
   std::optional<CopyPage> copies(const CopiesWanted& /*wanted*/) override {
     needs_lmdb();
   }
   std::optional<std::vector<std::uint64_t>> drawing_sizes(const std::vector<Channel>& /*channels*/) override {
-    needs_lmdb();
-  }
-  std::optional<SizePage> sizes(const SizesWanted& /*wanted*/) override {
     needs_lmdb();
   }
   std::string measure(const ContinueRewrite& /*go_on*/) override {

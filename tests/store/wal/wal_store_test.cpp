@@ -66,6 +66,8 @@ class FakeLmdb : public FakeTables {
   }
   Op highest_op(const Channel& channel, const ClientName& client) override {
     ++op_look_ups_;
+    while (reads_hang_)
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
     return FakeTables::highest_op(channel, client);
   }
 
@@ -73,6 +75,7 @@ class FakeLmdb : public FakeTables {
   std::atomic<bool> full_{false};
   std::atomic<bool> broken_{false};
   std::atomic<bool> hangs_{false};
+  std::atomic<bool> reads_hang_{false};
   std::atomic<std::size_t> room_{SIZE_MAX};  ///< strokes that one transaction can take
 
  private:
@@ -653,6 +656,40 @@ TEST(WalStore, OpsInAnyOrderAndOfManyClientsAreKnown) {
     EXPECT_EQ(with.store->find_op("drawing", client(seq), op(seq)).value_or(KnownOp()).seq, seq);
     EXPECT_TRUE(with.store->is_new_op("drawing", client(seq), 211)) << seq;
   }
+}
+
+TEST(WalStore, TheLoopsCallsReturnWhileAReadHangsWithTheMutex) {
+  WithFakeLmdb with(kNever);
+  ASSERT_EQ(write(*with.store, append_of({with_op(make_stroke("drawing", kA, 1), "ann", 1)})).result, WriteResult::ok);
+  ASSERT_EQ(with.store->last_usage().strokes, 1U);
+  with.lmdb->reads_hang_ = true;
+  const unsigned look_ups = with.lmdb->op_look_ups_;
+  std::thread reader([&] { with.store->highest_op("drawing", "bob"); });
+  EXPECT_TRUE(soon([&] { return with.lmdb->op_look_ups_ > look_ups; }));
+  EXPECT_FALSE(with.store->is_new_op("drawing", "ann", 2));
+  EXPECT_EQ(with.store->last_usage().strokes, 1U);
+  with.lmdb->reads_hang_ = false;
+  reader.join();
+  EXPECT_TRUE(with.store->is_new_op("drawing", "ann", 2));
+}
+
+TEST(WalStore, TestWritesAtAnyPlaceOfTheLogLeaveNothingForRecovery) {
+  const TemporaryFolder folder;
+  const TemporaryFolder crashed;
+  // Until the segment is full to its last block.
+  constexpr Seq strokes = 16;
+  WalSettings settings{folder.path(), 16 * kWalBlockBytes, kNever};
+  WalStore store(open_lmdb(folder), settings);
+  for (Seq seq = 1; seq <= strokes; ++seq) {
+    ASSERT_EQ(write(store, make_append("drawing", kA, seq, seq)).result, WriteResult::ok);
+    ASSERT_EQ(store.test_write().result, WriteResult::ok);
+  }
+  store.check_files();
+  copy_files(folder, crashed);
+  settings.folder = crashed.path();
+  WalStore recovered(open_lmdb(crashed), settings);
+  EXPECT_FALSE(recovered.wal_damaged());
+  EXPECT_EQ(seqs_of(recovered, "drawing", kA), up_to(strokes));
 }
 
 TEST(WalStore, ACompactionWaitsForACheckpointOnlyIfItsChannelHasNewStrokes) {
