@@ -29,7 +29,7 @@ std::optional<Address> parse_host(const std::string& text) {
 std::string resolved_address(Address name, const std::string& text) {
   node::HostAddresses known = node::look_up_names({name});
   if (name.host != "localhost" && known[name.host].empty()) {
-    const std::string target = ssh_settings(text)["hostname"];
+    std::string target = ssh_settings(text)["hostname"];
     if (parse_network(target)) return target;
     if (!target.empty() && target != name.host) known = node::look_up_names({name = {target, name.port}});
   }
