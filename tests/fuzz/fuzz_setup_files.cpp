@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cli/apply/apply_plan.h"
+#include "cli/apply/root_dialogue.h"
 #include "cli/backup/nightly_settings.h"
 #include "cli/init/balancer_text.h"
 #include "cli/init/cluster_text.h"
@@ -30,6 +31,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   with_entry(behind_nat(text, "10.0.0.7"), "- id: ws2\n");
   with_proxy(text, "10.0.0.2/32");
   MachineFacts::parse(text);
+  // No output of a machine gets both the script and the password.
+  RootDialogue dialogue("SCRIPT", [](unsigned /*refused*/) { return "PASSWORD"; });
+  cli::Outcome printed{0, false, text, text};
+  const std::string sent = dialogue.reply(printed).input;
+  fuzz::expect(sent.find(dialogue.has_begun() ? "PASSWORD" : "SCRIPT") == std::string::npos);
   const cli::NightlySettings settings(cli::parse_environment_file(text));
   fuzz::expect(!settings.mistake.empty() || (settings.keep_days > 0 && settings.time_limit.count() >= 0));
   return 0;
