@@ -126,8 +126,12 @@ export class Outbox {
     const known = new Set(this.#parking.all.map(({ op }) => op));
     /** @type {Map<number, Waiting>} By chain. */
     const last = new Map();
+    const steps = new Map();
     for (const record of stored.filter(({ op }) => !known.has(op)).sort((a, b) => a.op - b.op)) {
-      const entry = this.#waitingOf({ ...record, isLoaded: true }, 1); // it may have been sent
+      const { channel, stepFirst: first } = record;
+      const step = first && (steps.get(first) ?? { channel, first, versions: Infinity, withdrawn: 0 });
+      steps.set(first, step);
+      const entry = this.#waitingOf({ ...record, step, isLoaded: true }, 1); // it may have been sent
       link(last.get(entry.chain), entry);
       last.set(entry.chain ?? entry.op, entry);
       this.#parking.parked.push(entry);
@@ -260,11 +264,16 @@ export class Outbox {
   addWithdrawals() {
     for (const step of this.#shortened) {
       this.#shortened.delete(step);
-      const outdated = this.#entries.get(step.withdrawal);
-      if (outdated && !outdated.sent) this.#drop(outdated);
+      let count = step.withdrawn;
+      step.withdrawn = 0;
+      const last = this.#entries.get(step.withdrawal?.op);
+      if (last && !last.sent) {
+        count += step.withdrawal.count;
+        this.#drop(last);
+      }
       if (!step.versions) continue; // no reader learns of the step
-      const removes = withdrawal(step.first, step.withdrawn);
-      step.withdrawal = this.add(step.channel, [{ removes, after: this.nextOp - 1 }])[0].op;
+      const [{ op }] = this.add(step.channel, [{ removes: withdrawal(step.first, count), after: this.nextOp - 1 }]);
+      step.withdrawal = { op, count };
     }
   }
 

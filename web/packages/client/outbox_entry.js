@@ -10,6 +10,7 @@
  * @property {boolean} [cancelled] The stroke is removed as soon as its number is known. Events also say so of a replaced version.
  * @property {number} [chain] The versions of a shape that replaced each other while they waited have the op of the first.
  * @property {boolean} [lacksNumber] In the storage: `removes` does not name its predecessor yet, so it can still be changed.
+ * @property {number} [stepFirst] In the storage: the first op of its step.
  * @property {number} [after] It is held until the publish with this op has ended.
  * @property {string} [owner] See Owner.
  * @property {boolean} [isParked] Its tab does not send it now, so any other tab of its owner may.
@@ -18,12 +19,12 @@
  * @typedef {object} SentStep Publishes that readers show together.
  * @property {string} channel
  * @property {number} first Its first op.
- * @property {number} size
- * @property {number} withdrawn How many of them no reader will get.
+ * @property {number} [size] Unknown for a step of an earlier page.
+ * @property {number} withdrawn How many of them no reader will get, and no withdrawal counts yet.
  * @property {number} versions How many of them have data, and are not withdrawn.
  * @property {boolean} [isBegun]
  * @property {boolean} [isReplaced]
- * @property {number} [withdrawal] The op of its last withdrawal.
+ * @property {{op: number, count: number}} [withdrawal] Its last one.
  *
  * @typedef {object} Progress
  * @property {number} bytes
@@ -70,6 +71,7 @@ export function recordOf(entry) {
     cancelled,
     chain,
     lacksNumber: previous && !previous.copies.length,
+    stepFirst: entry.step?.first,
     after,
     owner,
     isParked,

@@ -13,7 +13,7 @@ const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
  * A removal that removes nothing, and says that some strokes of a step will never arrive.
  *
  * @param {number} first The step's first op.
- * @param {number} count Including those of earlier withdrawals.
+ * @param {number} count
  * @returns {import('./number_ranges.js').Removes}
  */
 export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION}`]: [[1, 1]] });
@@ -25,7 +25,7 @@ export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION
  * @property {number} first
  * @property {number} count
  * @property {Set<number>} ops Of the strokes that have arrived.
- * @property {number} withdrawn
+ * @property {Map<number, number>} withdrawn By the op of each withdrawal: its count.
  * @property {number} at When its last stroke arrived.
  *
  * @typedef {object} Author
@@ -156,11 +156,12 @@ export class WholeSteps {
       if (author) author.op = Math.max(author.op, op);
       for (const step of author?.steps.values() ?? []) {
         const [, first, count] = WITHDRAWAL.exec(shapeIn(stroke.removes)) ?? [];
-        if (Number(first) === step.first) step.withdrawn = Math.max(step.withdrawn, Number(count));
+        if (Number(first) === step.first) step.withdrawn.set(op, Number(count));
         else if (op >= step.first && op < step.first + step.count) step.ops.add(op);
         else continue;
         step.at = now;
-        if (step.ops.size + step.withdrawn >= step.count) release(client, step);
+        if ([...step.withdrawn.values()].reduce((sum, n) => sum + n, step.ops.size) >= step.count)
+          release(client, step);
       }
     }
     for (const [client, author] of this.#waiting) {
@@ -191,7 +192,10 @@ export class WholeSteps {
     const { passed, steps } = author;
     if (first < passed?.first || passed?.ops.has(op)) return;
     if (!steps.has(first))
-      steps.set(first, first === passed?.first ? passed : { first, count, ops: new Set(), withdrawn: 0, at: 0 });
+      steps.set(
+        first,
+        first === passed?.first ? passed : { first, count, ops: new Set(), withdrawn: new Map(), at: 0 },
+      );
     this.#authors.set(client, author);
     this.#waiting.set(client, author);
   }
