@@ -189,7 +189,7 @@ it('the folder of `inkmesh init` installs a node behind HAProxy, and its firewal
       -addext subjectAltName=DNS:draw.example.org 2>&1
     cat own.pem own.key >/etc/haproxy/draw.example.org.pem; echo '# dpkg does not know this' >>/etc/haproxy/haproxy.cfg; systemctl start haproxy
     mv procps-kill /bin/kill; sh draw.example.org/balancer/install; sh draw.example.org/balancer/install
-    grep -q 'dpkg does not know' /etc/haproxy/haproxy.cfg.before-inkmesh
+    grep -q 'dpkg does not know' /etc/haproxy/haproxy.cfg.original
     SSL_CERT_FILE=own.pem no_proxy='*' inkmesh status https://draw.example.org --wait 55`);
   assert.deepEqual([await planned('ws1'), await planned('balancer')], ['', '']);
   const pid = await pidOf('ws1');
@@ -203,7 +203,7 @@ it('the folder of `inkmesh init` installs a node behind HAProxy, and its firewal
   }
 });
 
-it('the folder adopts a backup that was set up by hand, and its settings leave what they have installed', async () => {
+it('the folder adopts a backup that was set up by hand, and what a setting has installed goes with it', async () => {
   const timer = () => inside('systemctl is-enabled inkmesh-backup.timer || true');
   const cluster = 'draw.example.org/cluster.yaml';
   assert.equal(await timer(), 'enabled', 'a folder without backup_node leaves it alone');
@@ -211,10 +211,11 @@ it('the folder adopts a backup that was set up by hand, and its settings leave w
   await installPart('ws1');
   assert.match(await inside('nft list table inet inkmesh'), /dport 11081 ip saddr 10\.0\.0\.3 accept/);
   assert.match((await machine.attempt('sh draw.example.org/nightly-backup/install')).stderr, /restic\.password is a file that this folder has never had/);
-  assert.match(await planned('nightly-backup', 'cp /var/backups/inkmesh/restic.password draw.example.org'), /^take over/);
+  assert.match(await planned('nightly-backup', 'cp /var/backups/inkmesh/restic.password draw.example.org'), /^back up the cluster into/);
+  await inside('rm -r /var/backups/inkmesh/latest'); // of the cluster of the earlier tests
   await installPart('nightly-backup');
 
-  assert.match(await planned('ws1', `sed -i '/^backup_node/d; /^prometheus/d' ${cluster}; rm -r /var/backups/inkmesh/latest`),
+  assert.match(await planned('ws1', `sed -i '/^backup_node/d; /^prometheus/d' ${cluster}`),
     /^close the admin ports[^]*^! stop the nightly backup/m);
   await installPart('ws1');
   assert.equal(await timer(), 'disabled');
