@@ -70,6 +70,7 @@ class Setup {
   void read_cluster(const std::vector<std::string>& balancers);
   void take_text(std::string text);
   NodeId id_for(const std::string& host) const;
+  bool has_sign_on_proxy() const;
   void add_node(const std::string& host);
   std::vector<Server> running_servers() const;
   std::string present_balancer_file() const;

@@ -83,6 +83,13 @@ TEST(ApplyPlan, OneRunningServerIsReplacedAtATime) {
   EXPECT_THAT(hosts_of(plan.retires), ElementsAre("10.0.0.2"));
 }
 
+TEST(ApplyPlan, TheNodesOfOneServerMoveTogether) {
+  FactsByHost facts = running({ws(1), ws(2), ws(3, 2)});
+  facts["10.0.0.2"].keys = {"ws2", "ws3"};
+  const ApplyPlan plan = plan_changes(wanting({ws(1), ws(2, 4), ws(3, 4)}, {}, {ws(2), ws(3, 2)}), facts);
+  EXPECT_THAT(hosts_of(plan.retires), ElementsAre("10.0.0.2", "10.0.0.2"));
+}
+
 TEST(ApplyPlan, AMachineThatOnlyChangesItsAddressIsNotRetired) {
   FactsByHost facts = running({ws(1), ws(2)});
   facts["10.0.0.4"] = facts["10.0.0.2"];
