@@ -16,10 +16,7 @@ const edit = (script) => atLaptop(`sed -i '${script}' ${NAME}/cluster.yaml`);
 const apply = () => atLaptop(`inkmesh apply ${NAME} --yes 2>&1`);
 const putCertificate = async () => atLaptop(`echo '${await cloud.certificate()}' >${NAME}/${NAME}.pem`);
 const workers = () => cloud.on(BALANCER, 'pgrep -u haproxy -x haproxy');
-/** The names of the servers that HAProxy sends clients to. */
-const balanced = () => cloud.on(BALANCER, `perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new("/run/haproxy-master.sock");
-  print $s "\\@1 show servers state nodes\\n"; $s->shutdown(1); print <$s>' | awk '$2 == "nodes" && $6 == 2 && $7 == 0 { print $4 }' | sort | xargs`);
-const balances = (names) => until(`HAProxy uses ${names}`, async () => await balanced() === names, undefined, LOOK_EVERY_MS);
+const balances = (names) => until(`HAProxy uses ${names}`, async () => await cloud.machines.get(BALANCER).balancedNodes() === names, undefined, LOOK_EVERY_MS);
 const draw = (channel) => atLaptop(`curl -sSf --max-time 30 -H "Authorization: Bearer ${TOKEN}" https://${NAME}/channels/${channel}/strokes \\
   -d '{"client":"pen","op":1,"data":"in ${channel}"}'`);
 /** Returns the result of the run. */

@@ -80,6 +80,12 @@ export class Machine {
     return ['-t', this.systemd.stdout.trim(), '-a', '--root', '--wd', 'sh', '-ec', `cd /srv\n${script}`];
   }
 
+  /** The names of the nodes to which this machine's HAProxy sends new clients. */
+  balancedNodes() {
+    return this.inside(`perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new("/run/haproxy-master.sock");
+      print $s "\\@1 show servers state nodes\\n"; $s->shutdown(1); print <$s>' | awk '$2 == "nodes" && $6 == 2 && $7 == 0 { print $4 }' | sort | xargs`);
+  }
+
   /** As unattended-upgrades does it: without a person who could answer. */
   install(file) {
     return this.inside(`apt-get -y install ./${file} </dev/null 2>&1`);

@@ -235,6 +235,7 @@ it("HAProxy's nodes and certificate change while a client stays connected", asyn
   /^replace the certificate$[^]*^add the server ws2 at 10\.0\.0\.7:8082, without a reload$/m);
   await installPart('balancer');
   assert.match(await inside('openssl s_client -connect 10.0.0.7:443 </dev/null 2>/dev/null | openssl x509 -noout -subject'), /renewed/);
+  await until('a health check has found that ws2 does not run', async () => await machine.balancedNodes() === 'ws1', undefined, LOOK_EVERY_MS);
   assert.match(await planned('balancer', 'cp one.yaml draw.example.org/cluster.yaml'), /^remove the server ws2/m);
   await installPart('balancer');
   assert.equal(await workers(), first);

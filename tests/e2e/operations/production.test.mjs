@@ -91,6 +91,8 @@ after(async () => {
 it('two commands set up three servers and a balancer, and so do the printed lines', async () => {
   for (const server of [WS1, WS2, WS3]) await on(server, block(`./inkmesh_${version}_amd64.deb`));
   await on(BALANCER, block('certbot haproxy'));
+  // As in the stock file of Fedora.
+  await on(BALANCER, "printf 'frontend main\\n  bind *:5000\\nbackend app\\n  server app1 127.0.0.1:5001\\n' >>/etc/haproxy/haproxy.cfg");
   await on(WS1, 'nft add table inet mine');
   const [init, apply] = block('--balancer').split('\n');
   assert.equal(printedLines(await on(WS1, init)), block('scp -r'));
@@ -165,6 +167,8 @@ it('install refuses the folder of another server, and keeps edits and secrets', 
   await on(WS1, 'cp /etc/inkmesh/cluster.yaml draw.example.org');
   await on(BALANCER, 'echo "# mine" >>/etc/haproxy/haproxy.cfg');
   await refused(BALANCER, 'sh balancer/install', /haproxy\.cfg has changes that this folder lacks/);
+  await refused(BALANCER, `cd /etc/haproxy; mv haproxy.cfg edited; trap 'mv edited haproxy.cfg' EXIT; cp haproxy.cfg.original haproxy.cfg; sh $OLDPWD/balancer/install`,
+    /HAProxy serves something else/);
   await on(BALANCER, `cp /etc/haproxy/haproxy.cfg ../${WS1}/draw.example.org`);
 
   const secrets = () => on(WS3, 'cat /etc/inkmesh/ws3.key /etc/inkmesh/token.secret');
@@ -193,7 +197,9 @@ it('a server is added to the running cluster', async () => {
   const { stderr } = await attempt(WS1, printedLines(await on(WS1, addServer())).match(/.*ws4\/install/)[0]);
   assert.match(stderr, /this server belongs to another cluster/);
   await on(WS4, stderr.slice(stderr.indexOf('systemctl')));
-  await on(WS1, block('10.0.0.10'));
+  const applied = await on(WS1, `exec 2>&1; ${block('10.0.0.10')}`);
+  assert.match(applied, /add the server ws4 at 10\.0\.0\.10:8081, without a reload/);
+  assert.doesNotMatch(applied, /clients reconnect/);
   assert.match(await on(WS4, block('--wait 120')), /^No problems[^]*ws4/m);
   await on(WS4, 'grep "# mine" /etc/inkmesh/cluster.yaml');
   await on(BALANCER, 'grep "# mine" /etc/haproxy/haproxy.cfg; grep "server ws4 10.0.0.10:8081" /etc/haproxy/haproxy.cfg');
