@@ -207,12 +207,13 @@ it('the folder adopts a backup that was set up by hand, and what a setting has i
   const timer = () => inside('systemctl is-enabled inkmesh-backup.timer || true');
   const cluster = 'draw.example.org/cluster.yaml';
   assert.equal(await timer(), 'enabled', 'a folder without backup_node leaves it alone');
+  // That backup is of the earlier tests' cluster, and the package's removal has stopped the timer.
+  await inside('rm -r /var/backups/inkmesh/latest; systemctl start inkmesh-backup.timer');
   assert.match(await planned('ws1', `printf 'backup_node: ws1\\nprometheus: [10.0.0.3]\\n' >>${cluster}`), /^! open the admin ports.* 10\.0\.0\.3$/m);
   await installPart('ws1');
   assert.match(await inside('nft list table inet inkmesh'), /dport 11081 ip saddr 10\.0\.0\.3 accept/);
   assert.match((await machine.attempt('sh draw.example.org/nightly-backup/install')).stderr, /restic\.password is a file that this folder has never had/);
-  assert.match(await planned('nightly-backup', 'cp /var/backups/inkmesh/restic.password draw.example.org'), /^back up the cluster into/);
-  await inside('rm -r /var/backups/inkmesh/latest'); // of the cluster of the earlier tests
+  assert.match(await planned('nightly-backup', 'cp /var/backups/inkmesh/restic.password draw.example.org'), /^take over/);
   await installPart('nightly-backup');
 
   assert.match(await planned('ws1', `sed -i '/^backup_node/d; /^prometheus/d' ${cluster}`),

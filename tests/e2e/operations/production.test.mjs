@@ -197,17 +197,17 @@ it('a server is added to the running cluster', async () => {
   const { stderr } = await attempt(WS1, printedLines(await on(WS1, addServer())).match(/.*ws4\/install/)[0]);
   assert.match(stderr, /this server belongs to another cluster/);
   await on(WS4, stderr.slice(stderr.indexOf('systemctl')));
-  const applied = await on(WS1, `exec 2>&1; ${block('10.0.0.10')}`);
-  assert.match(applied, /add the server ws4 at 10\.0\.0\.10:8081, without a reload/);
-  assert.doesNotMatch(applied, /clients reconnect/);
+  assert.match(await on(WS1, block('10.0.0.10')), /reload HAProxy/, 'its file was edited there, so nobody knows what it runs');
   assert.match(await on(WS4, block('--wait 120')), /^No problems[^]*ws4/m);
   await on(WS4, 'grep "# mine" /etc/inkmesh/cluster.yaml');
   await on(BALANCER, 'grep "# mine" /etc/haproxy/haproxy.cfg; grep "server ws4 10.0.0.10:8081" /etc/haproxy/haproxy.cfg');
   await refused(WS1, 'sh old/install', /has changes that this folder lacks/);
 });
 
-it('a removed server retires through the firewall', async () => {
+it('a removed server retires through the firewall, and HAProxy is not reloaded', async () => {
+  const worker = await on(BALANCER, 'pgrep -nx haproxy');
   await on(WS1, printedLines(await on(WS1, "sed -i '/id: ws2/,+5d' draw.example.org/cluster.yaml; inkmesh init draw.example.org")));
+  assert.equal(await on(BALANCER, 'pgrep -nx haproxy'), worker);
   assert.match(await on(WS2, 'inkmesh retire 2>&1'), /ws2 is retired[^]*\/etc\/inkmesh still has/);
   await on(WS1, block('--wait 120'));
   assert.equal(strokes(await on(WS1, block('inkmesh draw'))).length, 2);
