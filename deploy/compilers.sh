@@ -20,4 +20,4 @@ if [ "$jobs" -eq 0 ]; then
   echo "Only $mib MiB of memory are free, so each file is compiled by itself, which takes several times as long." \
     "To avoid that, give this machine or container at least 4 GiB."
 fi
-echo "Compiling inkmesh with $jobs of $(nproc) cores, in $mib MiB of memory. This takes some minutes."
+echo "Compiling inkmesh with $jobs of $(nproc) cores, in $mib MiB of memory. The first time takes some minutes."
