@@ -22,6 +22,12 @@ std::size_t outbox_bytes_max(const LimitSettings& limits) {
   return 2 * std::size_t{limits.outbox_bytes} + (std::size_t{1} << 20);
 }
 
+/// A short answer, such as a refusal, takes several times its length: the string's spare capacity, its header and the outbox's entry.
+std::uint32_t overhead_of(const std::string& frames) {
+  constexpr std::size_t kFixedBytes = 128;
+  return static_cast<std::uint32_t>(frames.capacity() - frames.size() + kFixedBytes);
+}
+
 }  // namespace
 
 ClientSession::ClientSession(Connection& connection, ClientProtocol& protocol, ConnKind kind)
@@ -54,7 +60,7 @@ void ClientSession::send(const SharedBytes& frames, std::size_t messages, std::s
   if (outbox_.bytes() + frames->size() > outbox_bytes_max(shard_.limits()) && !is_stream_) connection_.end_writing();
   // The node may wait for this credit before it lets reading continue.
   if (connection_.writing_ended()) return skip(credit_bytes);
-  outbox_.push(frames, frames->size(), credit_bytes, held);
+  outbox_.push(frames, frames->size(), credit_bytes, held, overhead_of(*frames));
   ShardStats& stats = shard_.stats();
   stats.frames_out.add(messages);
   stats.outbox_bytes.add(frames->size());

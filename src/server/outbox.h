@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -13,11 +14,12 @@ template <typename Buffer>
 class Outbox {
  public:
   /// `buffer` holds whole frames, `bytes` in all. `credit_bytes` are due once it has been sent; 0: an answer without
-  /// credit. `held`: it waits for release(), and so does what follows.
-  void push(Buffer buffer, std::size_t bytes, std::size_t credit_bytes, bool held = false) {
-    items_.push_back(Item{std::move(buffer), bytes, credit_bytes, held});
+  /// credit. `held`: it waits for release(), and so does what follows. `overhead_bytes`: the memory that it takes beyond `bytes`.
+  void push(Buffer buffer, std::size_t bytes, std::size_t credit_bytes, bool held = false,
+            std::uint32_t overhead_bytes = 0) {
+    items_.push_back(Item{std::move(buffer), bytes, credit_bytes, overhead_bytes, held});
     bytes_ += bytes;
-    if (credit_bytes == 0) creditless_bytes_ += bytes;
+    if (credit_bytes == 0) creditless_bytes_ += bytes + overhead_bytes;
   }
 
   /// Instead of push(), for a buffer that cannot be sent any more. Its credit is due at once.
@@ -32,7 +34,7 @@ class Outbox {
     if (found == items_.end()) return false;
     bytes_ = bytes_ - found->bytes + bytes;
     if (found->credit_bytes == 0) creditless_bytes_ = creditless_bytes_ - found->bytes + bytes;
-    *found = Item{std::move(form), bytes, found->credit_bytes, false};
+    *found = Item{std::move(form), bytes, found->credit_bytes, found->overhead_bytes, false};
     return true;
   }
 
@@ -57,6 +59,7 @@ class Outbox {
     while (head_ < items_.size() && bytes >= items_[head_].bytes) {
       Item& item = items_[head_++];
       bytes -= item.bytes;
+      drop_overhead(item);
       count_sent(item.bytes, item.credit_bytes);
       item.buffer = Buffer{};
     }
@@ -67,6 +70,7 @@ class Outbox {
   /// Takes the next buffer out. It is in flight until in_flight_sent().
   Buffer take() {
     Item& item = items_[head_++];
+    drop_overhead(item);
     in_flight_bytes_ = item.bytes;
     in_flight_credit_ = item.credit_bytes;
     in_flight_ = true;
@@ -83,6 +87,7 @@ class Outbox {
   void clear() {
     while (head_ < items_.size()) {
       const Item& item = items_[head_++];
+      drop_overhead(item);
       bytes_ -= item.bytes;
       if (item.credit_bytes == 0) creditless_bytes_ -= item.bytes;
     }
@@ -111,7 +116,7 @@ class Outbox {
   std::size_t bytes() const {
     return bytes_;
   }
-  /// The part of bytes() without credit.
+  /// The part of bytes() without credit, and the overhead of those buffers.
   std::size_t creditless_bytes() const {
     return creditless_bytes_;
   }
@@ -121,11 +126,16 @@ class Outbox {
     Buffer buffer;
     std::size_t bytes;
     std::size_t credit_bytes;
+    std::uint32_t overhead_bytes;
     bool held;
   };
 
   // An idle connection keeps room for so many items.
   static constexpr std::size_t kIdleItems = 16;
+
+  void drop_overhead(const Item& item) {
+    if (item.credit_bytes == 0) creditless_bytes_ -= item.overhead_bytes;
+  }
 
   void count_sent(std::size_t bytes, std::size_t credit_bytes) {
     bytes_ -= bytes;

@@ -78,6 +78,19 @@ TEST(Outbox, CreditIsDueOnceAfterSending) {
   EXPECT_EQ(box.take_credit(), 5U);
 }
 
+TEST(Outbox, AnswersCountWithTheMemoryThatTheyTake) {
+  Box box;
+  for (const char* answer : {"sent", "taken", "cleared"})
+    box.push(answer, 10, 0, false, 100);
+  EXPECT_EQ(box.bytes(), 30U);
+  EXPECT_EQ(box.creditless_bytes(), 330U);
+  box.sent(10);
+  box.take();
+  box.clear();
+  box.in_flight_sent();
+  EXPECT_EQ(box.creditless_bytes(), 0U);
+}
+
 TEST(Outbox, ClearKeepsTheBufferInFlight) {
   Box box;
   box.push("a", 10, 1);
