@@ -34,20 +34,34 @@ std::string data_of_file(const std::string& type, std::string_view bytes, Op op)
   return data + '"';
 }
 
-std::optional<FileContent> file_of(const std::map<Op, StrokePtr>& parts) {
-  const auto first = parts.find(1);
-  if (first == parts.end()) return std::nullopt;
-  const std::string_view head = without_quotes(first->second->data);
+std::optional<FileHead> head_of_file(std::string_view data) {
+  const std::string_view head = without_quotes(data);
   const std::size_t space = head.rfind(' ');
   if (space == std::string_view::npos) return std::nullopt;
   std::size_t bytes = 0;
   std::from_chars(head.data() + space + 1, head.data() + head.size(), bytes);
-  if (bytes > kFileBytesMax || parts.size() < ops_of_file(bytes)) return std::nullopt;
-  FileContent file{std::string(head.substr(0, space)), {}};
-  file.bytes.reserve(bytes + 2);
+  if (bytes > kFileBytesMax) return std::nullopt;
+  return FileHead{std::string(head.substr(0, space)), bytes};
+}
+
+std::size_t bytes_of_part(std::string_view data) {
+  const std::size_t digits = without_quotes(data).find_last_not_of('=') + 1;
+  return digits * 3 / 4;
+}
+
+bool append_part(std::string& bytes, std::string_view data) {
+  return append_decoded(bytes, without_quotes(data));
+}
+
+std::optional<FileContent> file_of(const std::map<Op, StrokePtr>& parts) {
+  const auto first = parts.find(1);
+  const auto head = first == parts.end() ? std::nullopt : head_of_file(first->second->data);
+  if (!head || parts.size() < ops_of_file(head->bytes)) return std::nullopt;
+  FileContent file{head->type, {}};
+  file.bytes.reserve(head->bytes + 2);
   for (auto part = std::next(first); part != parts.end(); ++part)
-    if (!append_decoded(file.bytes, without_quotes(part->second->data))) return std::nullopt;
-  if (file.bytes.size() != bytes) return std::nullopt;
+    if (!append_part(file.bytes, part->second->data)) return std::nullopt;
+  if (file.bytes.size() != head->bytes) return std::nullopt;
   return file;
 }
 

@@ -13,18 +13,12 @@ namespace inkmesh {
 
 class ByteShares {
  public:
-  /// Whether a single holder may have more than the memory for everybody.
-  enum class Alone { limited, unlimited };
-
-  explicit ByteShares(Alone alone = Alone::limited) : alone_(alone) {}
-
   /// Counts `bytes` for the clients of a share, see share_of(). False: they hold too much. `all`: the memory for everybody.
   bool hold(std::uint64_t share, std::size_t bytes, std::uint64_t all) {
     const MutexLock lock(mutex_);
     const auto found = held_.find(share);
     const std::uint64_t own = found == held_.end() ? 0 : found->second;
-    const bool unlimited = alone_ == Alone::unlimited && total_ == 0;
-    if (!unlimited && own + bytes > all - std::min(all, total_)) return false;
+    if (own + bytes > all - std::min(all, total_)) return false;
     if (bytes == 0) return true;
     held_[share] += bytes;
     total_ += bytes;
@@ -41,7 +35,6 @@ class ByteShares {
   }
 
  private:
-  const Alone alone_;
   Mutex mutex_;
   std::unordered_map<std::uint64_t, std::uint64_t> held_ GUARDED_BY(mutex_);
   std::uint64_t total_ GUARDED_BY(mutex_) = 0;

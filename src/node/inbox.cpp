@@ -36,6 +36,7 @@ server::ServerSink Inbox::sink(Woken woken) {
     return turned_ms == 0 || monotonic_ms() < turned_ms + kLoopStuckMs;
   };
   sink.written = [this, woken](std::vector<SendCredit>&& written) { mail_.push(std::move(written), woken); };
+  sink.demand = [this, woken](const server::AnswerDemand& demand) { mail_.push(demand, woken); };
   sink.request = [this, woken](server::Allowed<Event>&& request) {
     const std::size_t bytes = sizeof(Mail) + request.bytes();
     return try_put(request.take(), bytes, woken);

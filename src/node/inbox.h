@@ -28,8 +28,8 @@ struct NewSettings {
   std::shared_ptr<const access::NodeKey> key;  ///< null: it stays, or links are not encrypted
 };
 
-using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::ServiceRequest, NewSettings,
-                          ReloadState, StopLoop>;
+using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::AnswerDemand,
+                          server::ServiceRequest, NewSettings, ReloadState, StopLoop>;
 
 class Inbox {
  public:

@@ -363,6 +363,9 @@ void Loop::handle(Mail&& mail) {
     pass_on(*for_service);
   } else if (auto* request = std::get_if<server::HttpRequest>(&mail)) {
     serve(std::move(*request));
+  } else if (const auto* demand = std::get_if<server::AnswerDemand>(&mail)) {
+    for (const auto& service : services_)
+      service->on_demand(*demand);
   } else if (const auto* settings = std::get_if<NewSettings>(&mail)) {
     apply(*settings);
   } else if (auto* reload = std::get_if<ReloadState>(&mail)) {

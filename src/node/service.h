@@ -84,6 +84,8 @@ class Service {
   virtual bool take_request(server::ServiceRequest& /*request*/) {
     return false;
   }
+  /// The server wants the next piece of an answer, or no more of it. Each service gets each demand.
+  virtual void on_demand(const server::AnswerDemand& /*demand*/) {}
   /// Before the core gets ConnClosed, FreeMemory, LimitsChanged, Drain, or the SendCredit of a binary connection. The core does not get
   /// a credit that is taken. A Drain that is taken is offered again in each turn.
   virtual bool take_event(const Event& /*event*/) {

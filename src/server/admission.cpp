@@ -82,6 +82,13 @@ Route route_for_options(const Routes& routes, const Route& asked) {
   return route;
 }
 
+/// A page outlives the server, so its readers hold no memory.
+HttpResponse without_copy(const HttpResponse& page) {
+  HttpResponse answer{page.status, page.content_type, {}, page.headers, page.may_become_304};
+  answer.shared_body = SharedBytes(SharedBytes(), &page.body);
+  return answer;
+}
+
 HttpResponse health(bool is_alive) {
   if (!is_alive) return http_error(503, "the node's main loop is stuck: restart the node");
   HttpResponse answer;
@@ -215,7 +222,7 @@ std::optional<HttpResponse> Admission::answer_by_route(const Route& route, HttpR
   if (!std::holds_alternative<ServerAnswer>(route.handler)) return std::nullopt;
   if (!route.takes(asked.method)) return wrong_method(shard_.shared().settings.routes, route);
   if (auto refusal = refusal_of_query(route, asked.target)) return refusal;
-  if (page != nullptr) return *page;
+  if (page != nullptr) return without_copy(*page);
   if (route.is_answered_by(ServerAnswer::welcome)) return shard_.events_protocol().welcome(asked);
   return health(shard_.shared().sink.alive());
 }

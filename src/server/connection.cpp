@@ -11,7 +11,6 @@
 #include "base/clock.h"
 #include "base/prefetch.h"
 #include "server/client_session.h"
-#include "server/frame_walk.h"
 #include "server/http_session.h"
 #include "server/limits.h"
 #include "server/proxy_protocol.h"
@@ -27,7 +26,7 @@ constexpr std::uint32_t kNewcomersOfAddress = 8;
 
 Connection::Connection(Shard& shard, ConnId id, asio::ip::tcp::socket&& socket, const Origin& origin)
     : Transport(std::move(socket)),
-      session_(std::make_unique<HttpSession>(*this)),
+      session_(std::make_unique<HttpSession>(*this, shard.shared().memory)),
       shard_(shard),
       id_(id),
       peer_(origin.address),
@@ -216,19 +215,18 @@ bool Connection::take_place() {
 
 bool Connection::hold_bytes(std::size_t bytes) {
   bytes = bytes / kMessagePartBytes * kMessagePartBytes;
-  if (bytes == message_bytes_) return true;
-  ServerShared& shared = shard_.shared();
-  shared.message_bytes.release(share_, std::exchange(message_bytes_, 0));
-  const std::uint64_t free_bytes = shared.free_bytes.load(std::memory_order_relaxed);
-  // Half of the memory that would be free without this message: handling it takes a copy.
-  const std::uint64_t all = std::max(free_bytes / 2 + bytes / 2, compressed_bytes_max(kFrameBytesMax));
-  if (!shared.message_bytes.hold(share_, bytes, all)) return false;
-  message_bytes_ = bytes;
-  return true;
+  if (bytes == 0) {
+    message_ = nullptr;
+    return true;
+  }
+  if (message_ == nullptr) message_ = std::make_unique<ClientMemory::Hold>(shard_.shared().memory);
+  if (message_->resize({share_, ClientMemory::Lane::messages, bytes})) return true;
+  message_ = nullptr;
+  return false;
 }
 
 void Connection::release_place() {
-  shard_.shared().message_bytes.release(share_, std::exchange(message_bytes_, 0));
+  message_ = nullptr;
   if (std::exchange(holds_place_, false)) shard_.shared().places.fetch_sub(1, std::memory_order_relaxed);
 }
 

@@ -16,6 +16,7 @@
 #include <asio/ip/tcp.hpp>
 
 #include "base/fair_queue.h"
+#include "server/client_memory.h"
 #include "server/http.h"
 #include "server/session.h"
 #include "server/transport.h"
@@ -125,7 +126,7 @@ class Connection final : public Transport, public FairQueue::Member {
   void set_awaits_request(bool awaits);
   /// Takes one of limits.connections, until end_request(). False: none is free.
   bool take_place();
-  /// Counts a long message or body that has not arrived completely, in place of the last one. False: there is no memory for it.
+  /// Counts a long message that has not arrived completely, or a long cursor, in place of the last one. False: there is no memory for it.
   bool hold_bytes(std::size_t bytes);
   /// Gives back the place, the bytes and the forwarded address.
   void end_request();
@@ -166,8 +167,8 @@ class Connection final : public Transport, public FairQueue::Member {
   Shard& shard_;
   ConnId id_;
   std::uint64_t share_ = 0;
-  std::uint64_t tick_ = 0;         // of its valid entry in the timer wheel; 0: it has none
-  std::size_t message_bytes_ = 0;  // see hold_bytes(); in whole kMessagePartBytes
+  std::uint64_t tick_ = 0;                       // of its valid entry in the timer wheel; 0: it has none
+  std::unique_ptr<ClientMemory::Hold> message_;  // see hold_bytes(); null: no bytes
   const IpAddress peer_;
   IpAddress address_{};
   Counted counted_;

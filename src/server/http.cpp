@@ -215,10 +215,10 @@ std::string head_of(const HttpResponse& response, bool keep, BodyEnd end) {
   } else {
     add("Connection", "close");
   }
-  if (!response.body.empty()) add("Content-Type", response.content_type);
+  if (response.body_bytes() != 0) add("Content-Type", response.content_type);
   if (end == BodyEnd::last_chunk) add("Transfer-Encoding", "chunked");
   if (end == BodyEnd::length && response.status != 204 && response.status != 304)
-    add("Content-Length", std::to_string(response.body.size()));
+    add("Content-Length", std::to_string(response.body_bytes()));
   for (const auto& [name, value] : response.headers)
     add(name, value);
   return head + cache_header_lines(response) + "\r\n";

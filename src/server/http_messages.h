@@ -1,6 +1,7 @@
 // An HTTP request for the node, and what can become of it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <stdexcept>
@@ -24,6 +25,30 @@ struct HttpResponse {
   std::vector<std::pair<std::string, std::string>> headers;
   /// False if the route has found that If-None-Match must not apply, as for a document of which other nodes may have more.
   bool may_become_304 = true;
+  /// In place of `body`: bytes that others hold too, so they are not copied.
+  SharedBytes shared_body = {};
+  /// In place of `body`: so many bytes follow in pieces, see AnswerDemand.
+  std::size_t streamed_bytes = 0;
+
+  std::size_t body_bytes() const {
+    return body.size() + (shared_body == nullptr ? 0 : shared_body->size()) + streamed_bytes;
+  }
+  void drop_body() {
+    std::string().swap(body);
+    shared_body = nullptr;
+    streamed_bytes = 0;
+  }
+};
+
+/// What the server still wants of the answer to a GET or HEAD.
+struct AnswerDemand {
+  ConnId conn = 0;
+  /// The next piece of a streamed body may have so many bytes, which is at least kPieceBytesMin. The piece is the body of a further answer.
+  /// If that has another status than 200, the connection is cut short of its Content-Length.
+  ///
+  /// 0: nobody reads the answer, or the rest of it, so the work should end. A request without any answer still needs one, because its
+  /// memory counts until then.
+  std::size_t bytes = 0;
 };
 
 /// What a handler makes of a request: a finished response, an event for the core, an event stream, or work for a service. The core and

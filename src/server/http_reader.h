@@ -69,6 +69,10 @@ class HttpReader {
   std::size_t body_bytes() const {
     return body_.size();
   }
+  /// From State::body on: the most that the whole body can have.
+  std::size_t body_bytes_max() const {
+    return chunks_ && state_ == State::body ? body_limit().bytes : body_.size() + body_left_;
+  }
   std::string take_body() {
     return std::move(body_);
   }

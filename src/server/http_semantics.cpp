@@ -68,7 +68,7 @@ void apply_conditions(const HttpReader::Request& request, HttpResponse& response
     response = http_error(412, "If-Match does not name the current ETag");
   } else if (response.may_become_304 && names_tag(request.get_header("If-None-Match"), tag)) {
     response.status = 304;
-    response.body.clear();
+    response.drop_body();
     if (const auto coding = find_header(response, "Content-Encoding"); coding != response.headers.end())
       response.headers.erase(coding);
   }

@@ -1,4 +1,7 @@
 // The HTTP requests of a connection, one after the other: reading them, waiting for the node, and sending the answers.
+//
+// A request holds its place in ClientMemory before each step that takes memory: a read of its body, the node's work, and a piece of a
+// streamed answer. So no route can forget to count.
 #pragma once
 
 #include <cstddef>
@@ -6,9 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "base/byte_shares.h"
 #include "server/http.h"
 #include "server/http_reader.h"
+#include "server/request_memory.h"
 #include "server/session.h"
 
 namespace inkmesh::server {
@@ -20,7 +23,7 @@ struct FollowEvents;
 class HttpSession final : public Session {
  public:
   /// The time for the first request's head counts from now.
-  explicit HttpSession(Connection& connection);
+  HttpSession(Connection& connection, ClientMemory& memory);
 
   /// Reads the first request.
   void start();
@@ -58,33 +61,55 @@ class HttpSession final : public Session {
     unstarted,  ///< the connection is still busy with the PROXY protocol or TLS
     head,       ///< the head of a request is not complete
     body,       ///< its body is not complete
-    waiting,    ///< for the node's answer
-    answering,  ///< the answer is being sent
+    queued,     ///< for memory
+    waiting,    ///< for the node's answer, or for the next piece of it
+    answering,  ///< the answer or a piece is being sent
+  };
+  /// The state of the present answer.
+  struct Answer {
+    MonotonicMs queued_until_ms = 0;           ///< 0: the request, or its next piece, has not waited for memory
+    SharedBytes long_body;                     ///< until the head is sent
+    std::size_t written_bytes = 0;             ///< given to the connection
+    std::size_t streamed_bytes = 0;            ///< that the node has yet to give
+    std::size_t piece_bytes = kPieceBytesMin;  ///< of the next piece
+    bool is_at_node = false;                   ///< the node works on a read, or keeps the state of its stream
+    bool is_probed = false;                    ///< the first byte of the head is sent, see client_has_left()
+    bool is_abandoned = false;                 ///< its client has left
   };
 
   Shard& shard() const;
   void set_phase(Phase phase);
   MonotonicMs due_ms() const;
   void discount_stall();
+  void watch_client(MonotonicMs now_ms);
+  RequestMemory::Progress progress(MonotonicMs now_ms) const;
 
   void read_request();
   void continue_request();
   std::optional<HttpResponse> begin_request();
   void upgrade();
+  void continue_body();
   void ask_node();
   void answer_for_late_node();
 
-  void hold_answer(HttpResponse& response);
-  void release_answer();
-  ByteShares& answer_shares(std::size_t bytes) const;
+  void queue_for(std::size_t bytes);
+  void on_granted();
+  void give_up(HttpResponse&& refusal);
+  bool client_has_left();
+  void abandon();
+  void end_node_work();
+
+  void ask_for_piece();
+  void demand_piece();
+  void send_piece(HttpResponse&& piece);
   void send_answer(const SharedBytes& bytes);
   void await_next_request();
 
   Connection& connection_;
   HttpReader reader_;
-  HttpRequest asked_;             // the node's part of the request. It gets its body when that is complete
-  SharedBytes long_body_;         // of the answer, until its head is sent
-  std::size_t answer_bytes_ = 0;  // that hold_answer() has counted
+  HttpRequest asked_;  // the node's part of the request. It gets its body when that is complete
+  RequestMemory memory_;
+  Answer answer_;
   MonotonicMs phase_since_ms_;
   MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
   Phase phase_ = Phase::unstarted;

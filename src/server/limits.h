@@ -26,7 +26,8 @@ constexpr MonotonicMs kAbuseCloseHandshakeMs = 1'000;  ///< the same after a clo
 constexpr MonotonicMs kHttpIdleMs = 15'000;            ///< for the next HTTP request on the connection
 constexpr MonotonicMs kHttpReadMs = 10'000;            ///< without a byte of the body of an HTTP request arriving
 constexpr MonotonicMs kHttpAnswerMs = 10'000;          ///< for the node to answer a request; then it is a 503
-constexpr std::size_t kLoadBytesPerMs = 32 << 10;      ///< and longer for a document, by limits.document
+constexpr MonotonicMs kMemoryWaitMs = 30'000;          ///< for memory for a request, before that; then it is a 503
+constexpr std::size_t kLoadBytesPerMs = 32 << 10;      ///< kHttpAnswerMs is longer for a document, by limits.document
 constexpr MonotonicMs kHttpWriteMs = 10'000;           ///< without a byte of an HTTP answer leaving
 constexpr MonotonicMs kMessageShortMs = 2'000;         ///< the same while memory is short
 constexpr MonotonicMs kMessageMs = 30'000;             ///< for all fragments of one message,
@@ -41,6 +42,8 @@ constexpr std::size_t kPollBytesMax = std::size_t{1} << 20;  ///< a long poll en
 
 /// How often a connection without a token is checked for its deadline.
 constexpr MonotonicMs kTokenCheckMs = 4'000;
+/// How often a request that waits checks whether its client is still there, and one that holds memory whether it is in the way.
+constexpr MonotonicMs kHttpCheckMs = 250;
 /// How often a connection is checked whose writing has ended.
 constexpr MonotonicMs kLastInputCheckMs = 1'000;
 
@@ -55,16 +58,18 @@ constexpr std::uint64_t kChargeUsMax = 5'000;
 constexpr std::size_t kCursorRequestBytesMax = std::size_t{512} << 10;
 
 // Sizes.
-constexpr std::size_t kHttpBytesMax = std::size_t{64} << 20;  ///< unsent bodies of HTTP answers, of the whole server
-constexpr std::size_t kAnswersBytesMin = 4'096;               ///< unsent answers that do not stop reading in any case
-constexpr std::size_t kMessagePartBytes = 4'096;              ///< shorter parts of messages are not counted
-constexpr std::size_t kHttpSmallBytes = 4'096;                ///< bodies up to here are sent even then
-constexpr std::size_t kCompressedBodyBytesMax = std::size_t{1}
-                                                << 20;  ///< longer bodies, which are files, are sent as they are
+constexpr std::size_t kAnswersBytesMin = 4'096;   ///< unsent answers that do not stop reading in any case
+constexpr std::size_t kMessagePartBytes = 4'096;  ///< shorter parts of messages are not counted
+constexpr std::size_t kHttpSmallBytes = 4'096;    ///< nor are shorter requests and answers
 constexpr std::size_t kSkippedBytesMax = std::size_t{1}
                                          << 30;                ///< of a message over the limit that is read and dropped
 constexpr std::size_t kLongMessageStartBytes = 2'048;          ///< of such a message are kept: enough for a room's name
 constexpr std::size_t kReadBytes = 1'024;                      ///< of one read from a client
 constexpr std::size_t kBodyReadBytes = std::size_t{64} << 10;  ///< the same while the body of an HTTP request arrives
+/// A longer body is not compressed, and not copied behind its head. Clients that get the same one share it.
+constexpr std::size_t kCopiedBodyBytesMax = std::size_t{1} << 20;
+/// Of a streamed answer, a slow client holds the first size at a time, and a fast one the second.
+constexpr std::size_t kPieceBytesMin = std::size_t{64} << 10;
+constexpr std::size_t kPieceBytesMax = std::size_t{512} << 10;
 
 }  // namespace inkmesh::server

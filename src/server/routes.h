@@ -79,6 +79,8 @@ enum class TokenFrom {
 struct BodyLimit {
   SizeLimit size;           ///< 0 bytes: limits.document_message
   const char* advice = "";  ///< ends the refusal
+  std::size_t copies =
+      2;  ///< a body counts so many times in ClientMemory: as it arrives, and for what the node makes of it
 };
 
 constexpr BodyLimit kRequestBody{{kFrameBytesMax, "the limit for a request"}};
@@ -115,6 +117,9 @@ struct Route {
   std::reference_wrapper<const wire::RequestFields> fields;
   Handler handler;
   unsigned flags = 0;
+  /// Reserved in ClientMemory before the node works on a request, so it also limits how many run at once. An answer that is longer and does
+  /// not fit is dropped: a GET waits for that much memory and is handled again, and any other request gets 503.
+  std::size_t answer_bytes = 0;
 
   bool has(RouteFlag flag) const {
     return (flags & flag) != 0;

@@ -307,6 +307,7 @@ void Server::charge_served(std::uint64_t us) {
 
 void Server::set_free_memory(std::uint64_t bytes, bool is_short) {
   shared_->free_bytes.store(bytes, std::memory_order_relaxed);
+  shared_->memory.set_headroom(bytes);
   shared_->memory_short.store(is_short, std::memory_order_relaxed);
 }
 

@@ -112,6 +112,8 @@ struct ServerSink {
   /// The node answers with Server::answer() or follow(). False: the node is too busy, and the server answers 503. So it does after
   /// 10 s without an answer, and drops a later one.
   std::function<bool(HttpRequest&&)> http;
+  /// Always accepted. It follows the request's `http`, and precedes the next one of its connection.
+  std::function<void(const AnswerDemand&)> demand;
   /// A client's request for a service, and an estimate of its memory. False: the node is too busy.
   std::function<bool(ServiceRequest&&, std::size_t bytes)> service;
 };
@@ -133,8 +135,8 @@ struct ServerShared;
 ///   - It closes with 1013 for floods: pings (20 a second, 100 at once), other control frames and short fragments (1,000 a
 ///     second), a message in more than 64 + size limit / 64 fragments or longer than 30 s on its way, and messages in
 ///     error (10 a second, 100 at once). Too many correct messages are read more slowly instead.
-///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. Answers over 10 MiB have a budget of their own. Each
-///     budget always allows one answer. An answer is cut off if nothing of it can be sent for 10 s.
+///   - HTTP bodies and answers wait for their place in ClientMemory, for up to 30 s. An answer is cut off if nothing of it can be sent for
+///     10 s, or sooner if it holds memory for which others wait (request_memory.h).
 ///   - An event stream gets a comment instead of a ping, and is cut off when it has taken nothing for twice `limits.idle_ms`.
 ///   - A handshake may take 3 s. Over `limits.handshakes`, the oldest one is cut off.
 class Server {

@@ -19,9 +19,9 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "base/byte_shares.h"
 #include "base/throttle.h"
 #include "model/split_map.h"
+#include "server/client_memory.h"
 #include "server/client_protocol.h"
 #include "server/client_session.h"
 #include "server/compression.h"
@@ -51,11 +51,9 @@ struct ServerShared {
   AddressCounts back_ends;  ///< the connections among them for which is_back_end() holds
   FairThread handshakes{"handshakes"};
   Compression compression;
-  ByteShares http_bytes{ByteShares::Alone::unlimited};      ///< unsent bodies of HTTP answers
-  ByteShares document_bytes{ByteShares::Alone::unlimited};  ///< unsent bodies that are longer than any file
-  ByteShares message_bytes;                                 ///< unfinished messages
-  std::atomic<std::uint32_t> sockets{0};                    ///< all open ones
-  std::atomic<std::uint64_t> free_bytes{UINT64_MAX};        ///< see Server::set_free_memory()
+  ClientMemory memory;
+  std::atomic<std::uint32_t> sockets{0};              ///< all open ones
+  std::atomic<std::uint64_t> free_bytes{UINT64_MAX};  ///< see Server::set_free_memory()
   std::atomic<bool> memory_short{false};
   std::atomic<bool> may_be_behind{false};      ///< see Server::set_may_be_behind()
   std::shared_ptr<const std::string> refusal;  ///< see Server::refuse_clients(); by std::atomic_load(). Null: none

@@ -267,6 +267,13 @@ bool Transport::input_is_complete() {
   return true;
 }
 
+Transport::Peer Transport::peer_state() const {
+  if (writing_ended_ || closed_) return Peer::gone;
+  pollfd hangup{fd_, POLLRDHUP, 0};
+  if (poll(&hangup, 1, 0) <= 0) return Peer::open;
+  return (hangup.revents & (POLLERR | POLLHUP)) != 0 ? Peer::gone : Peer::half_closed;
+}
+
 bool Transport::has_unread_input() const {
   if (closed_ || reading_stopped_) return false;
   if (!input_.empty() || (tls_ && SSL_pending(tls_->ssl.get()) > 0)) return true;

@@ -64,6 +64,9 @@ class Transport : public net::Socket::Reader, public std::enable_shared_from_thi
   /// True if the stream ends after the bytes that have arrived: the client has closed its side, or writing has ended.
   /// Costs a system call.
   bool input_is_complete();
+  /// `half_closed`: the client sends no more. Only a write shows whether it still reads. Costs a system call.
+  enum class Peer { open, half_closed, gone };
+  Peer peer_state() const;
   /// True if received bytes, or the end of the stream, wait to be handled. Costs a system call.
   bool has_unread_input() const;
 
@@ -80,6 +83,10 @@ class Transport : public net::Socket::Reader, public std::enable_shared_from_thi
   /// True while a write waits for room in the socket.
   bool writing() const {
     return rest_ != nullptr || blocked_;
+  }
+  /// Of the write that waits for room.
+  std::size_t unsent_bytes() const {
+    return rest_ == nullptr ? 0 : rest_->size() - rest_at_;
   }
   /// When bytes were last received, or a stalled write last sent some.
   MonotonicMs alive_ms() const {

@@ -1,9 +1,10 @@
-// Who may call what. Each row has method, pattern, right, source of the token, body limit, allowed names, handler and flags:
-// server/routes.h says what they mean. docs/openapi.yaml describes the same routes, and a test holds it to this table.
+// Who may call what. Each row has method, pattern, right, source of the token, body limit, allowed names, handler, flags, and the memory
+// to reserve for its answer: server/routes.h says what they mean. docs/openapi.yaml describes the same routes, and a test holds it to this table.
 #include "wiring/routes.h"
 
 #include <cstddef>
 
+#include "inkmesh/mesh_message.h"
 #include "node/http/channel_routes.h"
 #include "node/http/report_routes.h"
 #include "server/server.h"
@@ -35,13 +36,20 @@ const server::Routes& routes() {
                                     ": send it as several smaller updates, or raise the limit"};
   // The question must fit into a frame between nodes.
   constexpr BodyLimit kBackupBody{{std::size_t{2} << 20, "the limit for a request of a backup"}};
-  constexpr BodyLimit kStepBody{{kShapeChangesBytesMax, "the limit for a step"}, ": send the changes as several steps"};
+  // A parsed change of a shape, or a name in `unset`, takes several times its text.
+  constexpr std::size_t kParsedCopies = 8;
+  constexpr BodyLimit kChangeBody{kRequestBody.size, "", kParsedCopies};
+  constexpr BodyLimit kStepBody{
+      {kShapeChangesBytesMax, "the limit for a step"}, ": send the changes as several steps", kParsedCopies};
   constexpr unsigned kMonitoring = kAtAdminAddress | kProbe;
+  constexpr std::size_t kOneShape = kFrameBytesMax;
+  constexpr std::size_t kOnePage = std::size_t{1} << 20;
+  constexpr std::size_t kOneFrame = kLinkFrameBytesMax;
 
   // clang-format off
   static const Routes table = {
       // The strokes of a channel.
-      {"GET",    "/channels/{channel}/strokes",               on_channel(read),  header,          kRequestBody, kHistory,    read_history},
+      {"GET",    "/channels/{channel}/strokes",               on_channel(read),  header,          kRequestBody, kHistory,    read_history, 0, kOnePage},
       {"POST",   "/channels/{channel}/strokes",               on_channel(write), header,          kRequestBody, kStrokeBody, read_publish},
       {"DELETE", "/channels/{channel}/strokes/{client}/{op}", on_channel(write), header,          kRequestBody, kNothing,    read_removal},
       {"GET",    "/channels/{channel}/events",                on_channel(read),  header_or_query, kRequestBody, kEvents,     read_events, kOpensClient},
@@ -65,36 +73,36 @@ const server::Routes& routes() {
 
       // services/files
       {"POST",   "/channels/{channel}/files",        on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
-      {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, kNothing, read_load_file,   kNamedByContent},
+      {"GET",    "/channels/{channel}/files/{name}", on_channel(read),  header, kFileBody, kNothing, read_load_file,   kNamedByContent, kPieceBytesMax},
       {"PUT",    "/channels/{channel}/files/{name}", on_channel(write), header, kFileBody, kBytes,   read_store_file,  kNamedByContent},
       {"DELETE", "/channels/{channel}/files/{name}", on_channel(admin, kRemovePermanently), header, kFileBody, kNothing, read_remove_file},
 
       // services/shapes
-      {"GET",    "/channels/{channel}/shapes",      on_channel(read),  header, kRequestBody, kNothing,    read_shapes},
-      {"POST",   "/channels/{channel}/shapes",      on_channel(write), header, kStepBody,    kShapeStep,  read_shape_changes, kHasVersions},
-      {"GET",    "/channels/{channel}/shapes/{id}", on_channel(read),  header, kRequestBody, kNothing,    read_shapes},
-      {"PUT",    "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kShapeBody,  read_shape_change,  kHasVersions},
-      {"PATCH",  "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kShapePatch, read_shape_change,  kHasVersions},
-      {"DELETE", "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kNothing,    read_shape_change,  kHasVersions},
+      {"GET",    "/channels/{channel}/shapes",      on_channel(read),  header, kRequestBody, kNothing,    read_shapes,        0,            kOnePage},
+      {"POST",   "/channels/{channel}/shapes",      on_channel(write), header, kStepBody,    kShapeStep,  read_shape_changes, kHasVersions, kOneShape},
+      {"GET",    "/channels/{channel}/shapes/{id}", on_channel(read),  header, kRequestBody, kNothing,    read_shapes,        0,            kOneShape},
+      {"PUT",    "/channels/{channel}/shapes/{id}", on_channel(write), header, kChangeBody,  kShapeBody,  read_shape_change,  kHasVersions, kOneShape},
+      {"PATCH",  "/channels/{channel}/shapes/{id}", on_channel(write), header, kChangeBody,  kShapePatch, read_shape_change,  kHasVersions, kOneShape},
+      {"DELETE", "/channels/{channel}/shapes/{id}", on_channel(write), header, kRequestBody, kNothing,    read_shape_change,  kHasVersions, kOneShape},
 
       // services/rooms
-      {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, kNothing,  read_load_document,  kHasVersions | kLoadsDocument},
-      {"POST",   "/documents/*", on_room(write), header,   kDocumentBody, kBytes,    read_store_document, kHasVersions},
+      {"GET",    "/documents/*", on_room(read),  header,   kDocumentBody, kNothing,  read_load_document,  kHasVersions | kLoadsDocument, kOnePage},
+      {"POST",   "/documents/*", on_room(write), header,   kDocumentBody, kBytes,    read_store_document, kHasVersions, kOnePage},
       {"DELETE", "/documents/*", on_room(admin), header,   kDocumentBody, kNothing,  read_deletion,       kHasVersions},
       {"GET",    "/yjs/*",       kAnyone,        protocol, kRequestBody,  kAnything, &kYjsEndpoint},
       {"GET",    "/yjs",         kAnyone,        protocol, kRequestBody,  kAnything, &kHocuspocusEndpoint},
 
       // services/histories
-      {"GET",    "/document-history/*", on_room(write, "read the history of"),  header, kRequestBody, kVersions, read_document_history, kLoadsDocument},
-      {"DELETE", "/document-history/*", on_room(admin, "erase the history of"), header, kRequestBody, kNothing,  read_history_erasure,  kLoadsDocument},
+      {"GET",    "/document-history/*", on_room(write, "read the history of"),  header, kRequestBody, kVersions, read_document_history, kLoadsDocument, kOnePage},
+      {"DELETE", "/document-history/*", on_room(admin, "erase the history of"), header, kRequestBody, kNothing,  read_history_erasure,  kLoadsDocument, kOnePage},
 
       // services/listings
-      {"GET",  "/changes",     kListing, header, kRequestBody, kChanges,     read_changes},
-      {"GET",  "/channels",    kListing, header, kRequestBody, kChannels,    read_channel_names},
-      {"GET",  "/documents",   kListing, header, kRequestBody, kDocuments,   read_document_names},
-      {"GET",  "/connections", kListing, header, kRequestBody, kConnections, read_connections},
-      {"POST", "/backup",      kListing, header, kBackupBody,  kBytes,       read_backup},
-      {"GET",  "/channels/{channel}/files", on_channel(admin, "list the files of"), header, kRequestBody, kFiles,       read_file_names},
+      {"GET",  "/changes",     kListing, header, kRequestBody, kChanges,     read_changes, 0, kOnePage},
+      {"GET",  "/channels",    kListing, header, kRequestBody, kChannels,    read_channel_names, 0, kOnePage},
+      {"GET",  "/documents",   kListing, header, kRequestBody, kDocuments,   read_document_names, 0, kOnePage},
+      {"GET",  "/connections", kListing, header, kRequestBody, kConnections, read_connections, 0, kOnePage},
+      {"POST", "/backup",      kListing, header, kBackupBody,  kBytes,       read_backup, 0, kOneFrame},
+      {"GET",  "/channels/{channel}/files", on_channel(admin, "list the files of"), header, kRequestBody, kFiles,       read_file_names, 0, kOnePage},
 
       // services/tokens
       {"POST", "/revocations",   on_all(admin, "revoke", "tokens"), header,  kRequestBody, kRevocation, read_revocation},

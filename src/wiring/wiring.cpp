@@ -34,9 +34,9 @@ node::Services all_services(node::Host& host) {
   // Before the rooms, which take the effects for all other connections of the node itself.
   add<node::CodeService>(services, host);
   add<node::ShapeService>(services, host);
+  add<node::FileService>(services, host);
   const auto& rooms = add<node::RoomService>(services, host);  // early, because it takes the most
   add<node::HistoryService>(services, host);
-  add<node::FileService>(services, host);
   add<node::RevocationService>(services, host);
   // Before the listings, which take all other messages of peers.
   auto& backups = add<node::BackupService>(services, host);

@@ -10,6 +10,7 @@ inkmesh_test(test_server
     back_end_test.cpp
     backlog_test.cpp
     chunked_body_test.cpp
+    client_memory_test.cpp
     client_protocol_test.cpp
     compression_test.cpp
     deflate_test.cpp
@@ -20,6 +21,7 @@ inkmesh_test(test_server
     handshake_test.cpp
     hazards_test.cpp
     held_frames_test.cpp
+    http_memory_test.cpp
     http_reader_test.cpp
     http_syntax_test.cpp
     http_test.cpp
@@ -38,7 +40,7 @@ inkmesh_test(test_server
 target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
 
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:Backlog.*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:LongMessages.*:Sessions.*:Stop.*:Tls.*)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:Backlog.*:CompressionTest.*:Endpoints.*:EventStreams.*:FramesOut.*:Hazards.*:HttpMemory.*:LongMessages.*:Sessions.*:Stop.*:Tls.*)
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.

@@ -320,7 +320,7 @@ TEST_F(Http, EachRequestOfAProxyCountsForItsOwnClient) {
   EXPECT_TRUE(has(proxy.read_head(), " 429 ")) << "that client has a connection already";
 }
 
-TEST_F(Http, OneLargeAnswerIsSentWithoutFreeMemory) {
+TEST_F(Http, PagesAreSentWithoutFreeMemory) {
   HttpResponse page;
   page.body = std::string(9'000'000, 'w');
   files = [&](const std::string& /*path*/, bool /*gzip*/) { return &page; };
@@ -329,7 +329,7 @@ TEST_F(Http, OneLargeAnswerIsSentWithoutFreeMemory) {
   RawClient stalled = client("127.0.0.1", 4'096);
   stalled.send_raw(get("/"));
   EXPECT_TRUE(has(stalled.read_head(), " 200 "));
-  EXPECT_TRUE(has(answer_to(get("/")), " 503 "));
+  EXPECT_TRUE(body_of(answer_to(get("/"))) == page.body);
 }
 
 TEST_F(Http, ALargeFileArrivesWhole) {

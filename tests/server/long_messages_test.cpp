@@ -171,7 +171,8 @@ TEST_F(LongMessages, OneLongDocumentCanAlwaysBeSentAndLeavesRoomForOtherAnswers)
   };
   RawClient first = get("long", " 200 ");
   get("short", " 200 ");
-  get("long", " 503 ");
+  RawClient second = get("long", " 200 ");
+  EXPECT_EQ(second.read_all().find('!'), 12 * kMebibyte - 1);
   EXPECT_EQ(first.read_all().find('!'), 12 * kMebibyte - 1);
 }
 

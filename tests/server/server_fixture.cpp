@@ -57,6 +57,13 @@ ServerSink RecordingNode::sink() {
     changed_.notify_all();
     return true;
   };
+  sink.demand = [this](const AnswerDemand& demand) {
+    {
+      const std::lock_guard lock(mutex);
+      demands.push_back(demand);
+    }
+    changed_.notify_all();
+  };
   sink.http = [this](HttpRequest&& request) { return on_http(std::move(request)); };
   sink.idle = sink.ready = [] { return true; };
   return sink;

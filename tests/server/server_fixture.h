@@ -58,6 +58,7 @@ class RecordingNode {
   std::size_t reports = 0;  ///< SendCredit events
   std::vector<Event> requests;
   std::vector<DocumentRequest> document_requests;
+  std::vector<AnswerDemand> demands;
   std::size_t requests_refused = 0;
   std::mutex mutex;
 

@@ -17,6 +17,10 @@ HttpResponse json_response(int status, std::string body) {
   return response;
 }
 
+HttpResponse abandoned_response() {
+  return json_response(503, {});
+}
+
 HttpResponse refusal_response(int status, ErrorCode code, ProblemCode problem, std::string message) {
   SendError error{0, std::nullopt, code, std::move(message)};
   error.problem = problem;

@@ -13,6 +13,9 @@ using HttpAnswer = std::variant<SendAck, SendDeleted, SendFrozen, SendError, His
 
 server::HttpResponse json_response(int status, std::string body);
 
+/// Ends a request whose client has left, see server::AnswerDemand. Nobody reads it.
+server::HttpResponse abandoned_response();
+
 /// An error with the field `problem`.
 server::HttpResponse refusal_response(int status, ErrorCode code, ProblemCode problem, std::string message);
 

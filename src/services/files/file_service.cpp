@@ -12,7 +12,7 @@ bool FileService::take_request(server::ServiceRequest& request) {
     transfers_.begin(std::move(*store), host_.now_ms());
   } else if (auto* const load = request.as<LoadFile>()) {
     load->asks_homes = !is_home_of(load->drawing);
-    transfers_.begin(std::move(*load), host_.now_ms());
+    downloads_.begin(std::move(*load));
   } else if (auto* const remove = request.as<RemoveFile>()) {
     transfers_.begin(std::move(*remove), host_.now_ms());
   } else {
@@ -27,16 +27,18 @@ bool FileService::is_home_of(const Channel& drawing) const {
 }
 
 MonotonicMs FileService::next_ms() const {
-  if (transfers_.waits() && !host_.parts().core.behind()) return 0;
-  return transfers_.waits() || transfers_.has_throttled() ? host_.now_ms() + 1 : kNoDeadline;
+  if (waits() && !host_.parts().core.behind()) return 0;
+  return waits() || transfers_.has_throttled() ? host_.now_ms() + 1 : kNoDeadline;
 }
 
 /// Like the requests of clients, transfers wait while the core is behind.
 void FileService::run() {
   const Core& core = host_.parts().core;
-  if ((!transfers_.waits() && !transfers_.has_throttled()) || core.behind()) return;
+  if ((!waits() && !transfers_.has_throttled()) || core.behind()) return;
   transfers_.set_backlog(core.has_backlog());
-  transfers_.run([this](Event&& event) { host_.step(std::move(event)); }, host_.now_ms());
+  const auto step = [this](Event&& event) { host_.step(std::move(event)); };
+  transfers_.run(step, host_.now_ms());
+  downloads_.run(step);
 }
 
 }  // namespace inkmesh::node

@@ -42,13 +42,6 @@ void FileTransfers::begin(StoreFile&& request, MonotonicMs now_ms) {
   add(upload.request.conn, std::move(upload), now_ms);
 }
 
-void FileTransfers::begin(LoadFile&& request, MonotonicMs now_ms) {
-  Download download;
-  download.request = std::move(request);
-  download.ask_others = download.asked_others = download.request.asks_homes;
-  add(download.request.conn, std::move(download), now_ms);
-}
-
 void FileTransfers::begin(RemoveFile&& request, MonotonicMs now_ms) {
   Removal removal;
   removal.request = std::move(request);
@@ -152,9 +145,8 @@ std::size_t FileTransfers::unsent_bytes_beside(const Upload& upload) const {
   return bytes;
 }
 
-void FileTransfers::advance(ConnId conn, Download& download, const Step& step) {
-  step(HistoryRequest{conn, file_channel(download.request.drawing, download.request.name), after(download.cursor),
-                      !std::exchange(download.ask_others, false)});
+void FileTransfers::advance(ConnId conn, Check& check, const Step& step) {
+  step(check.scan.next_request(conn));
 }
 
 void FileTransfers::advance(ConnId conn, Removal& removal, const Step& step) {
@@ -194,54 +186,24 @@ void FileTransfers::on_answer(ConnId conn, Upload& upload, Effect& answer) {
   if (upload.refusal && upload.answered == upload.sent) return finish(conn, std::move(*upload.refusal));
   if (!done) return resume(conn);
   if (!upload.was_known) return finish(conn, stored_response(upload.name));
-  Download check;
-  check.request.drawing = upload.request.drawing;
-  check.request.name = upload.name;
-  check.ask_others = check.asked_others = upload.request.asks_homes;
-  check.upload = std::move(upload.request);
+  FileScan scan(file_channel(upload.request.drawing, upload.name), upload.request.asks_homes);
+  Check check{std::move(upload.request), upload.name, std::move(scan)};
   transfers_.at(conn).state = std::move(check);  // in place of `upload`
   resume(conn);
 }
 
-void FileTransfers::end_check(ConnId conn, Download& check, bool is_whole) {
-  if (is_whole) return finish(conn, stored_response(check.request.name));
-  if (!check.has_removal)
+void FileTransfers::on_answer(ConnId conn, Check& check, Effect& answer) {
+  if (const auto* error = std::get_if<SendError>(&answer)) return finish(conn, response_to(*error));
+  if (!check.scan.add(std::get<HistoryPage>(answer))) return resume(conn);
+  if (check.scan.file() != nullptr) return finish(conn, stored_response(check.name));
+  if (!check.scan.has_removal())
     return finish(conn, server::http_error(503, "the stored copy of the file cannot be read now: try again"));
   Upload again;
-  again.request = std::move(check.upload.value());
-  again.name = check.request.name;
+  again.request = std::move(check.request);
+  again.name = check.name;
   again.author = new_author();
   transfers_.at(conn).state = std::move(again);  // in place of `check`
   resume(conn);
-}
-
-void FileTransfers::on_answer(ConnId conn, Download& download, Effect& answer) {
-  if (const auto* error = std::get_if<SendError>(&answer)) return finish(conn, response_to(*error));
-  auto& page = std::get<HistoryPage>(answer);
-  for (StrokePtr& stroke : page.strokes) {
-    download.has_removal = download.has_removal || stroke->removes != nullptr;
-    if (!stroke->data.empty()) download.parts.emplace(stroke->op, std::move(stroke));
-  }
-  download.cursor = std::move(page.cursor);
-  if (page.more) return resume(conn);
-  auto file = access::file_of(download.parts);
-  if (!file && !std::exchange(download.asked_others, true)) {
-    download.ask_others = true;
-    return resume(conn);
-  }
-  if (download.upload) return end_check(conn, download, file.has_value());
-  if (!file) {
-    return finish(conn, page.complete
-                            ? server::http_error(404, "the drawing has no such file")
-                            : server::http_error(503, "nodes that may have the file do not answer: try again"));
-  }
-  server::HttpResponse response{200, std::move(file->type), std::move(file->bytes), {}};
-  response.headers = {{"Cache-Control", (download.request.is_public ? "public" : "private") +
-                                            std::string(", max-age=31536000, immutable")},
-                      // A file may be a page of somebody who attacks others at this address.
-                      {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; sandbox"},
-                      {"X-Content-Type-Options", "nosniff"}};
-  finish(conn, std::move(response));
 }
 
 void FileTransfers::on_answer(ConnId conn, Removal& removal, Effect& answer) {
@@ -254,8 +216,7 @@ void FileTransfers::on_answer(ConnId conn, Removal& removal, Effect& answer) {
     removal.is_complete = page->complete;
     if (!removal.is_read || removal.has_parts) return resume(conn);
   }
-  if (!removal.is_complete)
-    return finish(conn, server::http_error(503, "nodes that may have the file do not answer: try again"));
+  if (!removal.is_complete) return finish(conn, server::http_error(503, kFileNodesAway));
   JsonWriter json;
   json.begin_object().member("file", removal.request.name).member("removed", true).end_object();
   finish(conn, json_response(200, json.take()));

@@ -1,6 +1,6 @@
 // The files of drawings, such as images. A file is a channel of its own, so its strokes are numbered, replicated, and deleted with
 // the drawing like all others. Their client is `file`, so a second upload adds nothing. Only a file that was removed is stored again
-// under another client name. access/file_strokes.h has the format.
+// under another client name. access/file_strokes.h has the format. This class stores and removes files, and file_downloads.h sends them.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +18,7 @@
 #include "inkmesh/types.h"
 #include "server/http_messages.h"
 #include "services/files/file_routes.h"
+#include "services/files/file_scan.h"
 
 namespace inkmesh::node {
 
@@ -30,7 +31,6 @@ class FileTransfers {
   FileTransfers(Answer answer, Epoch process) : answer_(std::move(answer)), process_(std::move(process)) {}
 
   void begin(StoreFile&& request, MonotonicMs now_ms);
-  void begin(LoadFile&& request, MonotonicMs now_ms);
   void begin(RemoveFile&& request, MonotonicMs now_ms);
 
   /// True while run() has something to do.
@@ -64,15 +64,11 @@ class FileTransfers {
     bool was_known = false;        ///< some part was stored before
     std::optional<server::HttpResponse> refusal;
   };
-  struct Download {
-    LoadFile request;
-    Cursor cursor;
-    std::map<Op, StrokePtr> parts;
-    bool ask_others = false;    ///< before the next page, this node gets what other nodes have
-    bool asked_others = false;  ///< that has happened
-    bool has_removal = false;   ///< the file was removed at some time
-    /// The upload that ends with this check. The parts that were stored before may be damaged or removed.
-    std::optional<StoreFile> upload;
+  /// Ends an upload of which parts were stored before, because those may be damaged or removed.
+  struct Check {
+    StoreFile request;
+    std::string name;
+    FileScan scan;
   };
   /// Reads the file's channel to its end, and then removes all of it.
   struct Removal {
@@ -82,7 +78,7 @@ class FileTransfers {
     bool is_read = false;
     bool is_complete = false;  ///< no node has further parts
   };
-  using State = std::variant<Upload, Download, Removal>;
+  using State = std::variant<Upload, Check, Removal>;
   struct Transfer {
     MonotonicMs until_ms = 0;
     State state;
@@ -94,12 +90,11 @@ class FileTransfers {
   void resume(ConnId conn);
   void advance(ConnId conn, Upload& upload, const Step& step);
   std::size_t unsent_bytes_beside(const Upload& upload) const;
-  void advance(ConnId conn, Download& download, const Step& step);
+  void advance(ConnId conn, Check& check, const Step& step);
   void advance(ConnId conn, Removal& removal, const Step& step);
   void on_answer(ConnId conn, Upload& upload, Effect& answer);
-  void on_answer(ConnId conn, Download& download, Effect& answer);
+  void on_answer(ConnId conn, Check& check, Effect& answer);
   void on_answer(ConnId conn, Removal& removal, Effect& answer);
-  void end_check(ConnId conn, Download& check, bool is_whole);
   /// A client name that no other stroke has.
   ClientName new_author();
   void finish(ConnId conn, server::HttpResponse&& response);

@@ -21,9 +21,6 @@ namespace {
 
 /// Each may hold a whole document.
 constexpr std::size_t kRunningHistoryTasksMax = 4;
-constexpr std::size_t kWaitingHistoryCallsMax = 200;
-/// Of one address, such as a school.
-constexpr std::ptrdiff_t kWaitingHistoryCallsOfShare = 50;
 /// An erasure continues after the server's 503, so that the repeated request need not be faster.
 constexpr MonotonicMs kErasureMs = 120'000;
 
@@ -46,12 +43,19 @@ bool HistoryService::take_request(server::ServiceRequest& request) {
 }
 
 void HistoryService::enqueue(HistoryCall&& call) {
-  const auto is_of_share = [&call](const Waiting& other) { return other.call.share == call.share; };
-  if (waiting_.size() >= kWaitingHistoryCallsMax ||
-      std::count_if(waiting_.begin(), waiting_.end(), is_of_share) >= kWaitingHistoryCallsOfShare)
-    return answer(call, server::http_error(503, "too many histories are being read: try again"));
   const MonotonicMs load_ms = host_.parts().config.limits.document_bytes / server::kLoadBytesPerMs;
   waiting_.push_back({std::move(call), host_.now_ms() + server::kHttpAnswerMs + load_ms});
+}
+
+void HistoryService::on_demand(const server::AnswerDemand& demand) {
+  if (demand.bytes != 0) return;
+  for (auto& [conn, running] : running_)
+    running.is_abandoned = running.is_abandoned || running.call.conn == demand.conn;
+  const auto found = std::find_if(waiting_.begin(), waiting_.end(),
+                                  [&demand](const Waiting& one) { return one.call.conn == demand.conn; });
+  if (found == waiting_.end()) return;
+  answer(found->call, abandoned_response());
+  waiting_.erase(found);
 }
 
 MonotonicMs HistoryService::next_ms() const {
@@ -129,6 +133,7 @@ ClientName HistoryService::name_of(ConnId conn) const {
 
 void HistoryService::advance(Tasks::iterator running, HistoryTask::Step&& step) {
   auto& [conn, state] = *running;
+  if (state.is_abandoned) step = abandoned_response();
   if (auto* const request = std::get_if<HistoryRequest>(&step)) {
     request->conn = conn;
     host_.step(std::move(*request));

@@ -19,6 +19,7 @@ class HistoryService : public Service {
   explicit HistoryService(Host& host);
 
   bool take_request(server::ServiceRequest& request) override;
+  void on_demand(const server::AnswerDemand& demand) override;
   bool take_effect(Effect& effect) override;
   MonotonicMs next_ms() const override;
   void run() override;
@@ -33,6 +34,7 @@ class HistoryService : public Service {
     std::shared_ptr<HistoryTask> task;
     MonotonicMs until_ms = 0;
     Op last_op = 0;
+    bool is_abandoned = false;  ///< its client has left, so it ends with its present step
   };
   /// From the thread.
   struct Stepped {
@@ -53,7 +55,7 @@ class HistoryService : public Service {
   static constexpr ConnId kFirstConn = conn_as(ConnKind::http, kConnCounterMax / 2);
 
   Host& host_;
-  std::deque<Waiting> waiting_;
+  std::deque<Waiting> waiting_;  ///< bounded by what each request reserves of the server's ClientMemory
   Tasks running_;
   ConnId last_conn_ = kFirstConn;
   RecordedSweep sweep_;

@@ -1,14 +1,16 @@
 #include "services/listings/listing_service.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>
 
 #include "base/random_seed.h"
 #include "model/drawing_size.h"
+#include "node/http/answers.h"
 #include "node/status/status_json.h"
 #include "server/http.h"
-#include "services/listings/listing_routes.h"
+#include "server/limits.h"
 
 namespace inkmesh::node {
 
@@ -20,8 +22,7 @@ ListingService::ListingService(Host& host, const Documents& documents, BackupSer
 
 bool ListingService::take_request(server::ServiceRequest& request) {
   if (auto* const wanted = request.as<SurveyWanted>()) {
-    if (!surveys_.begin(wanted->conn, std::move(wanted->request), host_.now_ms()))
-      host_.answer(wanted->conn, too_many_listings());
+    waiting_.push_back({std::move(*wanted), host_.now_ms() + server::kHttpAnswerMs - surveys::Surveys::kWaitMs});
   } else if (auto* const done = request.as<surveys::LookupDone>()) {
     surveys_.take(std::move(*done));
   } else if (const auto* const report = request.as<ReportWanted>(); report == nullptr || !relay_status(*report)) {
@@ -29,6 +30,27 @@ bool ListingService::take_request(server::ServiceRequest& request) {
   }
   run();
   return true;
+}
+
+void ListingService::on_demand(const server::AnswerDemand& demand) {
+  const auto found = std::find_if(waiting_.begin(), waiting_.end(),
+                                  [&demand](const Waiting& one) { return one.wanted.conn == demand.conn; });
+  if (found == waiting_.end()) return;
+  waiting_.erase(found);
+  host_.answer(demand.conn, abandoned_response());
+}
+
+void ListingService::begin_waiting() {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    auto& [wanted, until_ms] = waiting_.front();
+    if (host_.now_ms() >= until_ms) {
+      host_.answer(wanted.conn, too_many_listings());
+    } else if (can_begin_next()) {
+      surveys_.begin(wanted.conn, std::move(wanted.request), host_.now_ms());
+    } else {
+      return;
+    }
+  }
 }
 
 bool ListingService::relay_status(const ReportWanted& wanted) {
@@ -64,6 +86,7 @@ bool ListingService::take_effect(Effect& effect) {
 
 void ListingService::run() {
   surveys_.advance(host_.now_ms());
+  begin_waiting();
   if (!surveys_.has_output()) return;
   surveys::Output output = surveys_.take_output();
   for (RelayToPeer& message : output.messages)

@@ -17,7 +17,6 @@
 #include "server/http.h"
 #include "server/http_syntax.h"
 #include "server/limits.h"
-#include "services/rooms/document_needs.h"
 #include "services/yjs/update.h"
 
 namespace inkmesh::node {
@@ -31,12 +30,7 @@ static_assert(kWaitForNodesMs < kGiveUpMs && kGiveUpMs < server::kHttpAnswerMs);
 constexpr MonotonicMs kLoadMs = 60'000;
 constexpr MonotonicMs kTransferAskAgainMs = 200;
 constexpr MonotonicMs kTransferLookAgainMs = 10;
-constexpr std::size_t kTransfersMax = 100;
-/// Of all transfers. One document has room for sure.
-constexpr std::size_t kBytesMax = std::size_t{80} << 20;
-constexpr std::size_t kTransferBytes = kBytesMax / kTransfersMax / 10;
 
-constexpr const char* kFull = "too many whole documents are on their way: try again";
 constexpr const char* kNodesAway = "nodes that may have the document do not answer: try again";
 
 server::HttpResponse saved_response(const Channel& drawing) {
@@ -76,7 +70,6 @@ server::HttpResponse response_for(const Rejection& rejection) {
 void DocumentTransfers::begin(StoreDocument&& asked, MonotonicMs now_ms) {
   now_ms_ = now_ms;
   Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
-  transfer.bytes = server::update_bytes(asked);
   transfer.update = std::move(asked.update);
   transfer.lacks_admin = asked.lacks_admin;
   begin(std::move(transfer), std::move(asked.room), std::move(asked.user));
@@ -96,7 +89,6 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   // A connection may have another request when the answers for the last one come. So each transfer has a number of its own.
   const ConnId conn = conn_as(ConnKind::transfer, ++last_conn_);
   transfer.begin_ms = now_ms_;
-  transfer.bytes += kTransferBytes;
   Admit admit;
   admit.channel = transfer.drawing;
   admit.dialect = Dialect::request;
@@ -108,14 +100,17 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   admit.lacks_admin = transfer.lacks_admin;
   admit.is_writers_download = transfer.is_writers_download;
   transfers_.emplace(conn, std::move(transfer));
-  make_room();
-  if (transfers_.count(conn) == 0) return;
   if (Transfer& begun = transfers_.at(conn); !begun.if_none_match.empty()) {
     begun.postponed = std::move(admit);
   } else {
     ask(conn, std::move(admit));
   }
   look(conn);
+}
+
+void DocumentTransfers::abandon(ConnId http, MonotonicMs now_ms) {
+  now_ms_ = now_ms;
+  if (const auto found = find(http); found != transfers_.end()) finish(found->first, abandoned_response());
 }
 
 template <typename Request>
@@ -231,25 +226,6 @@ void DocumentTransfers::finish(ConnId conn, server::HttpResponse&& response) {
 void DocumentTransfers::end(ConnId conn) {
   transfers_.erase(conn);
   documents_.on_closed(conn, now_ms_);
-}
-
-bool DocumentTransfers::is_full() const {
-  std::size_t bytes = 0;
-  for (const auto& [conn, transfer] : transfers_)
-    bytes += transfer.bytes;
-  return bytes > kBytesMax || transfers_.size() > kTransfersMax;
-}
-
-void DocumentTransfers::make_room() {
-  while (is_full()) {
-    std::map<std::uint64_t, std::size_t> by_share;
-    for (const auto& [conn, transfer] : transfers_)
-      by_share[transfer.share] += transfer.bytes;
-    const auto takes_less = [&](const auto& a, const auto& b) {
-      return std::pair(by_share[a.second.share], a.second.bytes) < std::pair(by_share[b.second.share], b.second.bytes);
-    };
-    finish(std::max_element(transfers_.begin(), transfers_.end(), takes_less)->first, server::http_error(503, kFull));
-  }
 }
 
 std::map<ConnId, DocumentTransfers::Transfer>::iterator DocumentTransfers::find(ConnId http) {

@@ -1,5 +1,6 @@
 // Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a person in the room
-// for a short time, with Dialect::request. So it has the memory, the limits and the answers of the open documents.
+// for a short time, with Dialect::request. So it has the memory, the limits and the answers of the open documents. The server's
+// ClientMemory bounds the number of transfers, and their bodies.
 #pragma once
 
 #include <cstddef>
@@ -35,6 +36,9 @@ class DocumentTransfers {
   void begin(StoreDocument&& asked, MonotonicMs now_ms);
   void begin(LoadDocument&& asked, MonotonicMs now_ms);
 
+  /// Ends the download of a client that has left.
+  void abandon(ConnId http, MonotonicMs now_ms);
+
   /// Takes what the documents have for these requests.
   void take(const std::vector<DocumentOutput::Answer>& answers, MonotonicMs now_ms);
   /// Takes an answer of the core. False: it does not belong to a transfer.
@@ -56,7 +60,6 @@ class DocumentTransfers {
     MonotonicMs ask_ms = 0;  ///< when to ask the core
     Cursor strokes = {};     ///< of the document
     bool complete = false;   ///< other nodes cannot have more
-    std::size_t bytes = 0;   ///< of memory
     std::string if_none_match = {};
     bool lacks_admin = true;           ///< see Publish
     bool is_writers_download = false;  ///< see Admit
@@ -75,9 +78,6 @@ class DocumentTransfers {
   /// Without an answer.
   void end(ConnId conn);
   std::map<ConnId, Transfer>::iterator find(ConnId http);
-  bool is_full() const;
-  /// While there are too many, refuses the largest one of the address whose transfers take the most memory.
-  void make_room();
 
   Documents& documents_;
   const ClientName name_;

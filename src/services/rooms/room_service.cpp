@@ -66,6 +66,10 @@ bool RoomService::take_request(server::ServiceRequest& request) {
   return true;
 }
 
+void RoomService::on_demand(const server::AnswerDemand& demand) {
+  if (demand.bytes == 0) transfers_.abandon(demand.conn, host_.now_ms());
+}
+
 bool RoomService::take_event(const Event& event) {
   if (const auto* const credit = std::get_if<SendCredit>(&event)) return documents_.on_credit(*credit, host_.now_ms());
   if (const auto* const closed = std::get_if<ConnClosed>(&event)) documents_.on_closed(closed->conn, host_.now_ms());

@@ -15,6 +15,7 @@ class RoomService : public Service {
   explicit RoomService(Host& host);
 
   bool take_request(server::ServiceRequest& request) override;
+  void on_demand(const server::AnswerDemand& demand) override;
   bool take_event(const Event& event) override;
   bool take_effect(Effect& effect) override;
   MonotonicMs next_ms() const override;

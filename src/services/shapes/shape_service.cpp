@@ -25,23 +25,11 @@ constexpr MonotonicMs kExpireShapesMs = 1'000;
 constexpr std::uint64_t kShapesMemoryPart = 8;
 /// It bounds the time of the walks through all drawings. Requests keep further ones only while they wait.
 constexpr std::size_t kShapeDrawingsMax = 1024;
-/// What a drawing and a request count besides their contents.
+/// What a drawing counts besides its shapes.
 constexpr std::size_t kShapeEntryBytes = 4096;
-constexpr std::size_t kWaitingShapesBytesMax = std::size_t{32} << 20;
 /// Once the answers from one page have that size, further requests wait for the next page.
 constexpr std::size_t kShapeAnswersBytes = std::size_t{1} << 20;
 constexpr std::size_t kShapeAsksPerRun = 32;
-
-std::size_t bytes_of(const ShapeRequest& request) {
-  std::size_t bytes = kShapeEntryBytes;
-  if (!request.changes) return bytes;
-  for (const shapes::Change& change : *request.changes) {
-    bytes += sizeof(change) + change.id.size() + change.fields.size();
-    for (const std::string& name : change.unset)
-      bytes += sizeof(std::string) + name.size();
-  }
-  return bytes;
-}
 
 }  // namespace
 
@@ -62,6 +50,17 @@ bool ShapeService::take_request(server::ServiceRequest& request) {
     return false;
   }
   return true;
+}
+
+void ShapeService::on_demand(const server::AnswerDemand& demand) {
+  if (demand.bytes != 0) return;
+  const auto is_it = [&demand](const Waiting& one) { return one.request.conn == demand.conn; };
+  for (auto& [name, drawing] : drawings_) {
+    const auto found = std::find_if(drawing.waiting.begin(), drawing.waiting.end(), is_it);
+    if (found == drawing.waiting.end()) continue;
+    drawing.waiting.erase(found);
+    return host_.answer(demand.conn, abandoned_response());
+  }
 }
 
 bool ShapeService::take_effect(Effect& effect) {
@@ -98,11 +97,8 @@ void ShapeService::run() {
 // ---- reading --------------------------------------------------------------------------------------------------------
 
 void ShapeService::begin(ShapeRequest&& request) {
-  const std::size_t bytes = bytes_of(request);
-  if (!waiting_bytes_.hold(request.share, bytes, kWaitingShapesBytesMax))
-    return host_.answer(request.conn, server::http_error(503, "too many requests for shapes wait: try again"));
   const auto drawing = drawings_.try_emplace(request.drawing).first;
-  drawing->second.waiting.push_back({std::move(request), bytes, host_.now_ms() + server::kHttpAnswerMs, asks_});
+  drawing->second.waiting.push_back({std::move(request), host_.now_ms() + server::kHttpAnswerMs, asks_});
   if (drawing->second.phase == Drawing::Phase::idle) go_on(drawing);
 }
 
@@ -163,7 +159,6 @@ void ShapeService::on_worked(Work& work) {
     drawing->second.waiting.push_front(std::move(work.due.back()));
   for (std::size_t at = 0; at < work.answers.size(); ++at) {
     const Waiting& answered = work.due[at];
-    waiting_bytes_.release(answered.request.share, answered.bytes);
     if (host_.now_ms() < answered.until_ms) writes_.begin(new_conn(), std::move(work.answers[at]), host_.now_ms());
   }
   set_bytes(drawing->second, kShapeEntryBytes + work.bytes);
@@ -174,16 +169,14 @@ void ShapeService::on_worked(Work& work) {
 // ---- memory ---------------------------------------------------------------------------------------------------------
 
 void ShapeService::refuse_all(Drawing& drawing, const server::HttpResponse& response) {
-  for (const Waiting& waiting : std::exchange(drawing.waiting, {})) {
-    waiting_bytes_.release(waiting.request.share, waiting.bytes);
+  for (const Waiting& waiting : std::exchange(drawing.waiting, {}))
     host_.answer(waiting.request.conn, server::HttpResponse(response));
-  }
 }
 
 void ShapeService::drop_answered(Drawing& drawing) {
   std::deque<Waiting>& waiting = drawing.waiting;
-  for (; !waiting.empty() && host_.now_ms() >= waiting.front().until_ms; waiting.pop_front())
-    waiting_bytes_.release(waiting.front().request.share, waiting.front().bytes);
+  while (!waiting.empty() && host_.now_ms() >= waiting.front().until_ms)
+    waiting.pop_front();
 }
 
 void ShapeService::set_bytes(Drawing& drawing, std::size_t bytes) {

@@ -15,7 +15,6 @@
 #include <memory>
 #include <vector>
 
-#include "base/byte_shares.h"
 #include "node/service.h"
 #include "server/fair_thread.h"
 #include "services/shapes/present_shapes.h"
@@ -30,6 +29,7 @@ class ShapeService : public Service {
   explicit ShapeService(Host& host);
 
   bool take_request(server::ServiceRequest& request) override;
+  void on_demand(const server::AnswerDemand& demand) override;
   bool take_effect(Effect& effect) override;
   MonotonicMs next_ms() const override;
   void run() override;
@@ -37,7 +37,6 @@ class ShapeService : public Service {
  private:
   struct Waiting {
     ShapeRequest request;
-    std::size_t bytes = 0;
     MonotonicMs until_ms = 0;  ///< then the server has answered
     std::uint64_t asks = 0;    ///< `asks_` at its arrival
   };
@@ -51,8 +50,8 @@ class ShapeService : public Service {
     std::size_t bytes = 0;   ///< of `present`
     bool is_loaded = false;  ///< some page was the last one
     MonotonicMs expires_ms = 0;
-    std::uint64_t ask = 0;  ///< `asks_` when the core was asked
-    std::deque<Waiting> waiting;
+    std::uint64_t ask = 0;        ///< `asks_` when the core was asked
+    std::deque<Waiting> waiting;  ///< the server's ClientMemory counts them
   };
   using Drawings = std::map<Channel, Drawing>;
   /// Goes to the thread, and comes back.
@@ -93,7 +92,6 @@ class ShapeService : public Service {
   std::uint64_t asks_ = 0;
   ConnId conns_ = 0;
   std::size_t bytes_ = 0;  ///< of all drawings
-  ByteShares waiting_bytes_;
   MonotonicMs expire_ms_ = 0;
   ShapeWrites writes_;
   ShapeAnswers answers_;                 ///< only for the thread

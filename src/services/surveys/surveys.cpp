@@ -17,12 +17,16 @@ bool is_status(const Question& question) {
 
 // ---- asking ---------------------------------------------------------------------------------------------------------
 
-bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
+bool Surveys::has_room_for(const Request& request) const {
   const auto is_alike = [&request](const auto& other) {
     return is_status(other.second.request.question) == is_status(request.question);
   };
   const auto alike = static_cast<std::size_t>(std::count_if(running_.begin(), running_.end(), is_alike));
-  if (alike >= (is_status(request.question) ? kStatusesMax : kRunningMax)) return false;
+  return alike < (is_status(request.question) ? kStatusesMax : kRunningMax);
+}
+
+bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
+  if (!has_room_for(request)) return false;
   const std::uint64_t number = ++last_request_;
   Survey& survey = running_[number] = Survey{conn, std::move(request), now_ms + kWaitMs, core_.hello().list_hash};
   survey.listed = core_.contacts();

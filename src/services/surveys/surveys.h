@@ -66,6 +66,8 @@ class Surveys {
   /// `core` must outlive the object. `seed`: random, so that an answer to an earlier process matches no request.
   Surveys(const Core& core, std::uint64_t seed) : core_(core), self_(core.hello().node), last_request_(seed) {}
 
+  /// False while begin() would refuse that request.
+  bool has_room_for(const Request& request) const;
   /// A Result for `conn` follows within kWaitMs. False: too many are running. For StatusWanted, `only` names one node.
   bool begin(ConnId conn, Request request, MonotonicMs now_ms);
   void take(const NodeId& peer, SurveyQuestion&& asked);

@@ -47,6 +47,18 @@ it('a file of 5 MB can be read at every node, byte for byte', async () => {
   }
 });
 
+it('a class of 32 gets an image of 10 MiB at once, and nobody is refused', async () => {
+  const image = randomBytes(10 << 20);
+  const { file } = await upload(0, 'lesson', image);
+  const answers = await Promise.all(Array.from({ length: 32 }, () => fetch(address(0, 'lesson', file), { headers: { connection: 'close' } })));
+  assert.deepEqual(answers.map(({ status }) => status), Array(32).fill(200));
+  // All have begun, and none has been read.
+  for (const answer of answers.slice(2)) await answer.body.cancel();
+  assert.ok(image.equals(Buffer.from(await answers[0].arrayBuffer())));
+  await deleteChannel(cluster.nodes[0], 'lesson');
+  await assert.rejects(answers[1].arrayBuffer(), 'a download that cannot be finished must not look complete');
+});
+
 it('PUT checks the name, and an unknown file is 404', async () => {
   const bytes = Buffer.from('test');
   const put = (name) => ask(address(1, 'images', name), { method: 'PUT', body: bytes });

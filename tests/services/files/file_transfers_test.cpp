@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "server/limits.h"
+#include "services/files/file_downloads.h"
 #include "services/files/file_transfers.h"
 
 namespace inkmesh::node::file_transfers_test {
@@ -19,9 +21,35 @@ class FileTransfersTest : public ::testing::Test {
     begin(StoreFile{kConn, "drawing_7", std::move(name), "image/png", std::move(body), ""});
     run();
   }
+  /// Reads a streamed answer to its end, or to its first failure, and leaves it as one response.
   void load(const std::string& name) {
-    begin(LoadFile{kConn, "drawing_7", name, true});
+    load_head(name);
+    server::HttpResponse whole = answers.back();
+    while (whole.status == 200 && whole.body.size() < whole.streamed_bytes) {
+      const server::HttpResponse& piece = next_piece();
+      EXPECT_LE(piece.body.size(), server::kPieceBytesMin);
+      whole.status = piece.status;
+      whole.body += piece.body;
+    }
+    answers.push_back(std::move(whole));
+  }
+  void load_head(const std::string& name) {
+    downloads_.begin(LoadFile{kConn, "drawing_7", name, true});
     run();
+  }
+  const server::HttpResponse& next_piece() {
+    downloads_.take(server::AnswerDemand{kConn, server::kPieceBytesMin});
+    run();
+    return answers.back();
+  }
+  /// Stores a file whose parts all differ. Returns its name.
+  std::string store_varied(std::string& body, std::size_t size) {
+    body.resize(size);
+    for (std::size_t i = 0; i < size; ++i)
+      body[i] = static_cast<char>(i * 7 + i / 251);
+    store(body);
+    EXPECT_EQ(answers.back().status, 201) << answers.back().body;
+    return answers.back().body.substr(9, 64);
   }
   template <typename Request>
   void begin(Request&& request) {
@@ -33,9 +61,10 @@ class FileTransfersTest : public ::testing::Test {
     std::vector<Event> events;
     do {
       files_.run([&](Event&& event) { events.push_back(std::move(event)); }, now_ms);
+      downloads_.run([&](Event&& event) { events.push_back(std::move(event)); });
       for (Event& event : std::exchange(events, {}))
         handle(event);
-    } while (files_.waits());
+    } while (files_.waits() || downloads_.waits());
   }
 
   void handle(Event& event) {
@@ -45,6 +74,8 @@ class FileTransfersTest : public ::testing::Test {
       if (part->op == refused_op) answer = SendError{part->conn, part->id, refusal, "no", 0};
       auto stroke = std::make_shared<Stroke>();
       stroke->client = part->client;
+      stroke->origin = "ws1~5k2m9x1q";
+      stroke->seq = stored[part->channel].size() + 1;
       stroke->op = part->op;
       stroke->data = part->data;
       stored[part->channel].push_back(std::move(stroke));
@@ -53,20 +84,32 @@ class FileTransfersTest : public ::testing::Test {
     }
     const auto& request = std::get<HistoryRequest>(event);
     if (!request.stored_only) asked_others = true;
-    const Strokes& all = stored[request.channel];
-    const std::size_t from = request.start.cursor.at("ws1~5k2m9x1q");
-    HistoryPage page{request.conn, request.channel, {}, {}, from + 2 < all.size(), !request.stored_only};
-    for (std::size_t i = from; i < std::min(from + 2, all.size()); ++i)
-      page.strokes.push_back(all[i]);
-    page.cursor.raise("ws1~5k2m9x1q", from + 2);
+    ++reads;
+    HistoryPage page{request.conn, request.channel, {}, request.start.cursor, false, !request.stored_only};
+    for (const StrokePtr& stroke : stored[request.channel]) {
+      if (stroke->seq <= request.start.cursor.at(stroke->origin)) continue;
+      page.more = page.strokes.size() == 2;
+      if (page.more) break;
+      page.strokes.push_back(stroke);
+      page.cursor.raise(stroke->origin, stroke->seq);
+    }
     Effect answer = std::move(page);
-    EXPECT_TRUE(files_.take(answer));
+    EXPECT_TRUE(downloads_.take(answer) || files_.take(answer));
+  }
+
+  /// A copy of a stroke at another place.
+  static StrokePtr moved(const StrokePtr& stroke, const Origin& origin, Seq seq) {
+    auto copy = std::make_shared<Stroke>(*stroke);
+    copy->origin = origin;
+    copy->seq = seq;
+    return copy;
   }
 
   std::map<Channel, Strokes> stored;
   std::vector<server::HttpResponse> answers;
   MonotonicMs now_ms = 1'000;
   int parts = 0;
+  int reads = 0;
   bool asked_others = false;
   Op refused_op = 0;
   ErrorCode refusal = ErrorCode::storage_full;
@@ -76,16 +119,14 @@ class FileTransfersTest : public ::testing::Test {
                          answers.push_back(std::move(response));
                        },
                        "5k2m9x1q"};
+  FileDownloads downloads_{
+      [this](ConnId /*conn*/, server::HttpResponse&& response) { answers.push_back(std::move(response)); }};
 };
 
 TEST_F(FileTransfersTest, FilesOfEverySizeComeBack) {
   for (const std::size_t size : {1, 2, 3, 47'999, 48'000, 48'001, 1'000'003}) {
-    std::string body(size, '\0');
-    for (std::size_t i = 0; i < size; ++i)
-      body[i] = static_cast<char>(i * 7 + i / 251);
-    store(body);
-    ASSERT_EQ(answers.back().status, 201) << answers.back().body;
-    load(answers.back().body.substr(9, 64));
+    std::string body;
+    load(store_varied(body, size));
     ASSERT_EQ(answers.back().status, 200) << answers.back().body;
     EXPECT_TRUE(answers.back().body == body) << size;
     EXPECT_EQ(answers.back().content_type, "image/png");
@@ -124,11 +165,76 @@ TEST_F(FileTransfersTest, AFileWithoutAllItsPartsIsMissing) {
   EXPECT_TRUE(asked_others);
 }
 
+TEST_F(FileTransfersTest, PartsOfSeveralOriginsComeInTheFilesOrder) {
+  std::string body;
+  const std::string name = store_varied(body, 500'000);
+  Strokes& all = stored.begin()->second;
+  Strokes mixed;
+  for (std::size_t i = 4; i < all.size(); ++i)
+    mixed.push_back(moved(all[i], "a~1", i - 3));
+  for (std::size_t i = 0; i < 6; ++i)
+    mixed.push_back(moved(all[i], "b~1", i + 1));
+  all = mixed;
+  load(name);
+  EXPECT_TRUE(answers.back().body == body);
+}
+
+TEST_F(FileTransfersTest, StrokesThatArriveDuringADownloadAreSkipped) {
+  std::string body;
+  load_head(store_varied(body, 500'000));
+  Strokes& all = stored.begin()->second;
+  const StrokePtr last = all.back();
+  for (Seq seq = 5; seq > 0; --seq)
+    all.insert(all.begin(), moved(last, "a~1", seq));
+  EXPECT_TRUE(next_piece().body == body.substr(0, 48'000));
+}
+
+TEST_F(FileTransfersTest, AFileThatIsRemovedDuringItsDownloadFailsIt) {
+  std::string body;
+  load_head(store_varied(body, 500'000));
+  EXPECT_EQ(next_piece().status, 200);
+  stored.clear();
+  EXPECT_EQ(next_piece().status, 503);
+}
+
+TEST_F(FileTransfersTest, ReadersOfOneFileShareAScanAndNothingIsReadAhead) {
+  std::string body;
+  const std::string name = store_varied(body, 500'000);
+  load_head(name);
+  const int of_one = std::exchange(reads, 0);
+  answers.clear();
+  for (ConnId conn = kConn + 1; conn <= kConn + 32; ++conn)
+    downloads_.begin(LoadFile{conn, "drawing_7", name, true});
+  run();
+  EXPECT_EQ(reads, of_one);
+  ASSERT_EQ(answers.size(), 32U);
+  EXPECT_EQ(answers.back().streamed_bytes, body.size());
+}
+
+TEST_F(FileTransfersTest, ADownloadEndsWithItsClient) {
+  std::string body;
+  const std::string name = store_varied(body, 500'000);
+  answers.clear();
+  downloads_.begin(LoadFile{kConn, "drawing_7", name, true});
+  downloads_.take(server::AnswerDemand{kConn, 0});
+  run();
+  EXPECT_EQ(answers.size(), 1U) << "the server counts the request's memory until it has an answer";
+  EXPECT_EQ(reads, 0);
+
+  load_head(name);
+  reads = 0;
+  downloads_.take(server::AnswerDemand{kConn, server::kPieceBytesMin});
+  downloads_.take(server::AnswerDemand{kConn, 0});
+  run();
+  EXPECT_EQ(answers.size(), 2U) << "a further answer would reach the next request";
+  EXPECT_EQ(reads, 0);
+}
+
 TEST_F(FileTransfersTest, AnEndedTransferDoesNotDisturbTheNextOneOfItsConnection) {
   begin(StoreFile{kConn, "drawing_7", kTestName, "image/png", "Test", ""});
   files_.run([](Event&&) {}, now_ms);
   EXPECT_EQ(answers.back().status, 400);
-  begin(LoadFile{kConn, "drawing_7", kTestName, true});
+  begin(RemoveFile{kConn, "drawing_7", kTestName, "", ""});
   int requests = 0;
   while (files_.waits())
     files_.run([&](Event&&) { ++requests; }, now_ms);
@@ -136,7 +242,7 @@ TEST_F(FileTransfersTest, AnEndedTransferDoesNotDisturbTheNextOneOfItsConnection
 }
 
 TEST_F(FileTransfersTest, ATransferWithoutAnAnswerIsForgotten) {
-  begin(LoadFile{kConn, "drawing_7", kTestName, true});
+  begin(RemoveFile{kConn, "drawing_7", kTestName, "", ""});
   files_.run([](Event&&) {}, now_ms);
   files_.run([](Event&&) {}, now_ms + 10'001);
   Effect late = SendError{kConn, std::nullopt, ErrorCode::unavailable, "", 0};

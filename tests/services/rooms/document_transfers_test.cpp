@@ -173,6 +173,15 @@ TEST_F(DocumentTransfersTest, ADeletedDocumentIsGone) {
   EXPECT_EQ(answer().status, 410);
 }
 
+TEST_F(DocumentTransfersTest, ADownloadEndsWithItsClient) {
+  one_.complete = false;
+  load();
+  ASSERT_THAT(answers_, IsEmpty());
+  transfers_.abandon(kRequest, now_ms_);
+  EXPECT_EQ(answer().status, 503);
+  EXPECT_EQ(one_.documents.people(kDrawing), 0U);
+}
+
 TEST_F(DocumentTransfersTest, ARequestThatTheServerHasAnsweredIsForgotten) {
   one_.acknowledges = false;
   store(letter(7, 0, 'a'));
