@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { FLOODS, fillForFloods, newcomer, underFlood, withCanaries } from '../support/floods.mjs';
+import { largeRoutes } from '../support/large_routes.mjs';
 import { sanitized, until } from '../support/process.mjs';
 
 const MEMORY_MIB = sanitized ? 4_000 : 300;
@@ -29,6 +30,8 @@ for (const { kind, few, growthMib } of FLOODS) {
     await until('the node is healthy', async () => (await httpGet(`${cluster.nodes[0].http}/healthz`)).status === 200);
   }));
 }
+
+it('the workload with large bodies knows each route', () => assert.ok(largeRoutes().length > 0));
 
 it('afterwards the node is ready and sees its peer', async () => {
   await cluster.ready();
