@@ -100,7 +100,7 @@ std::size_t ClientSession::window_bytes() const {
 
 /// More answers stop the reading of requests.
 std::size_t ClientSession::answers_bytes_max() const {
-  return std::min<std::size_t>(window_bytes(), shard_.limits().outbox_bytes / 2);
+  return std::max(window_bytes() / 2, kAnswersBytesMin);
 }
 
 void ClientSession::send_outbox() {
