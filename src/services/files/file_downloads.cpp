@@ -1,6 +1,7 @@
 #include "services/files/file_downloads.h"
 
 #include <algorithm>
+#include <iterator>
 #include <variant>
 
 #include "node/effects.h"
@@ -106,7 +107,9 @@ void FileDownloads::read_for_scan(const Channel& channel, const Step& step) {
   if (shared.members.empty()) {
     if (shared.later.empty()) return static_cast<void>(scans_.erase(channel));
     shared.members.swap(shared.later);
-    shared.scan.emplace(channel, downloads_.at(*shared.members.begin()).request.asks_homes);
+    const auto known = streamed_.find(channel);
+    shared.scan.emplace(channel, downloads_.at(*shared.members.begin()).request.asks_homes,
+                        known == streamed_.end() ? nullptr : known->second.lock());
   }
   const ConnId conn = new_conn();
   // A wait for other nodes must not hold up the files that are here.
@@ -121,6 +124,7 @@ void FileDownloads::on_scan_answer(const Channel& channel, Effect& answer) {
   due_scans_.push_back(channel);
   const auto* const page = std::get_if<HistoryPage>(&answer);
   if (page == nullptr) {
+    streamed_.erase(channel);
     refuse(shared.members, response_to(std::get<SendError>(answer)));
   } else if (!shared.scan.value().add(*page)) {
     return;
@@ -145,13 +149,22 @@ void FileDownloads::deliver(const SharedScan& ended, const HistoryPage& last) {
   const std::shared_ptr<const StoredFile>& file = ended.scan.value().file();
   std::size_t parts = 0;
   auto whole = std::make_shared<const std::string>(file->read(last, parts, server::kPieceBytesMax));
-  if (parts < file->parts.size()) whole = nullptr;
+  if (parts < file->parts.size()) {
+    whole = nullptr;
+    note_streamed(file);
+  }
   for (const ConnId conn : ended.members) {
     Download& download = downloads_.at(conn);
     download.file = file;
     download.whole = whole;
     due_heads_.push_back(conn);
   }
+}
+
+void FileDownloads::note_streamed(const std::shared_ptr<const StoredFile>& file) {
+  for (auto next = streamed_.begin(); next != streamed_.end();)
+    next = next->second.expired() ? streamed_.erase(next) : std::next(next);
+  streamed_[file->channel] = file;
 }
 
 // ---- sending --------------------------------------------------------------------------------------------------------
@@ -201,7 +214,10 @@ void FileDownloads::on_piece(Downloads::iterator download, const Effect& answer)
   }
   state.wanted_bytes = 0;
   // The file was removed, deleted or damaged since the scan.
-  if (piece.body.empty()) piece.status = 503;
+  if (piece.body.empty()) {
+    piece.status = 503;
+    streamed_.erase(state.file->channel);
+  }
   if (piece.body.empty() || state.next_part == state.file->parts.size()) downloads_.erase(download);
   answer_(conn, std::move(piece));
 }

@@ -1,7 +1,8 @@
 // Sends files to HTTP clients. A scan first finds out that a file is whole, because a missing one must get 404 and not half an answer.
 // Then each piece is read from the store when the server demands it, so a download holds nothing but the places of the parts.
 //
-// Requests for one file share a scan, but only one that begins after their arrival: an earlier one could miss an upload or a removal.
+// Requests for one file share a scan, but only one that begins after their arrival: an earlier one could miss an upload or a removal. While
+// a file is being sent, a further scan only checks that nothing has changed.
 #pragma once
 
 #include <cstddef>
@@ -68,6 +69,7 @@ class FileDownloads {
   void on_scan_answer(const Channel& channel, Effect& answer);
   void refuse(const std::set<ConnId>& requests, const server::HttpResponse& response);
   void deliver(const SharedScan& ended, const HistoryPage& last);
+  void note_streamed(const std::shared_ptr<const StoredFile>& file);
   void send_head(Downloads::iterator download);
   void read_piece(Downloads::iterator download, const Step& step);
   void on_piece(Downloads::iterator download, const Effect& answer);
@@ -75,6 +77,7 @@ class FileDownloads {
   const Answer answer_;
   Downloads downloads_;  ///< by the request's connection
   std::map<Channel, SharedScan> scans_;
+  std::map<Channel, std::weak_ptr<const StoredFile>> streamed_;  ///< expired ones stay until the next one comes
   // What run() has to do. A download in these may have ended, and another one may have its connection.
   std::deque<Channel> due_scans_;
   std::deque<ConnId> due_heads_;

@@ -22,10 +22,17 @@ std::string StoredFile::read(const HistoryPage& page, std::size_t& next, std::si
 }
 
 HistoryRequest FileScan::next_request(ConnId conn) {
-  return {conn, channel_, {StartAt::Kind::cursor, cursor_}, !std::exchange(asks_others_, false)};
+  return {conn,
+          channel_,
+          {StartAt::Kind::cursor, known_ != nullptr ? known_->heads : cursor_},
+          !std::exchange(asks_others_, false)};
 }
 
 bool FileScan::add(const HistoryPage& page) {
+  if (auto known = std::exchange(known_, nullptr)) {
+    if (page.strokes.empty()) file_ = std::move(known);
+    return file_ != nullptr;
+  }
   for (const StrokePtr& stroke : page.strokes) {
     heads_.raise(stroke->origin, stroke->seq);
     has_removal_ = has_removal_ || stroke->removes != nullptr;

@@ -38,9 +38,12 @@ struct StoredFile {
 
 class FileScan {
  public:
-  /// `asks_homes`: see LoadFile.
-  FileScan(Channel channel, bool asks_homes)
-      : channel_(std::move(channel)), asks_others_(asks_homes), has_asked_others_(asks_homes) {}
+  /// `asks_homes`: see LoadFile. `known`: the result of an earlier scan, which holds if the channel has no newer strokes.
+  FileScan(Channel channel, bool asks_homes, std::shared_ptr<const StoredFile> known = nullptr)
+      : channel_(std::move(channel)),
+        asks_others_(asks_homes),
+        has_asked_others_(asks_homes),
+        known_(std::move(known)) {}
 
   /// True if the next request first gets what other nodes have, which can take a second.
   bool asks_others() const {
@@ -67,6 +70,7 @@ class FileScan {
   Channel channel_;
   bool asks_others_;
   bool has_asked_others_;
+  std::shared_ptr<const StoredFile> known_;
   bool has_removal_ = false;
   Cursor cursor_;
   Cursor heads_;

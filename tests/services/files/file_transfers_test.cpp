@@ -201,6 +201,7 @@ TEST_F(FileTransfersTest, ReadersOfOneFileShareAScanAndNothingIsReadAhead) {
   std::string body;
   const std::string name = store_varied(body, 500'000);
   load_head(name);
+  downloads_.take(server::AnswerDemand{kConn, 0});
   const int of_one = std::exchange(reads, 0);
   answers.clear();
   for (ConnId conn = kConn + 1; conn <= kConn + 32; ++conn)
@@ -209,6 +210,14 @@ TEST_F(FileTransfersTest, ReadersOfOneFileShareAScanAndNothingIsReadAhead) {
   EXPECT_EQ(reads, of_one);
   ASSERT_EQ(answers.size(), 32U);
   EXPECT_EQ(answers.back().streamed_bytes, body.size());
+
+  load_head(name);
+  EXPECT_EQ(reads, of_one + 1) << "the others are still reading the file";
+  downloads_.take(server::AnswerDemand{kConn, 0});
+  Strokes& all = stored.begin()->second;
+  all = {moved(std::make_shared<Stroke>(), all.back()->origin, all.back()->seq + 1)};
+  load_head(name);
+  EXPECT_EQ(answers.back().status, 404) << "it was removed since";
 }
 
 TEST_F(FileTransfersTest, ADownloadEndsWithItsClient) {
