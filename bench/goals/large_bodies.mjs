@@ -55,6 +55,7 @@ async function measureAll(confine, node) {
         ordinaryClient(call(0, '127.0.1.1'), route.isEndless).then((got) => [got, performance.now() - begin]), sleep(ROUTE_MS / 2)]);
       end.abort();
       await Promise.all(clients.flat());
+      if (status !== (route.status ?? 200)) console.log(`${name}: another address got status ${status}`);
       figure(`${name}: failed for another address`, Number(status !== (route.status ?? 200)), 'requests', { atMost: 0 });
       figure(`${name}: time for another address`, ms, 'ms', { atMost: 10_000 });
     });

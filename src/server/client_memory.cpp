@@ -50,7 +50,7 @@ template <typename Change>
 void ClientMemory::update(const Claim& of, Change&& change) {
   Ledger& ledger = ledger_of(of.lane);
   Account& account = ledger.accounts[of.share];
-  const auto place = [&account] { return std::pair(account.active, account.waiters.begin()->first); };
+  const auto place = [&account] { return std::pair(account.active, account.turn); };
   if (!account.waiters.empty()) ledger.queue.erase(place());
   const Sum before = account;
   change(account);
@@ -92,12 +92,12 @@ bool ClientMemory::fits(const Hold& hold, const Claim& claim) {
                       ? Sum()
                       : without_hold(account->second, is_in_lane && present.share == claim.share);
   if (hold.turn_ == 0 && !ledger.queue.empty() && ledger.queue.begin()->first.first <= own.active) return false;
-  if (lane.active == 0 && claim.lane != Lane::messages) return true;
+  if (lane.active == 0 && claim.lane != Lane::messages && !claim.is_partial) return true;
   const std::uint64_t headroom = headroom_ + present.bytes;
   const std::uint64_t others = held_bytes() - lane.held - present.bytes;
   const std::uint64_t size = lane_bytes(claim.lane, headroom - std::min(headroom, others));
   // An address whose holders all wait would never free anything.
-  return lane.held + (own.active == 0 ? 0 : own.held) + claim.bytes <= size;
+  return lane.held + (own.active == 0 ? 0 : own.held) + claim.bytes <= (claim.is_partial ? size / 4 : size);
 }
 
 bool ClientMemory::resize(Hold& hold, const Claim& claim) {
@@ -117,6 +117,8 @@ void ClientMemory::serve_waiters() {
       if (!fits(hold, wanted)) break;
       const std::function<void()> on_granted = std::move(first.on_granted);
       assign(hold, wanted);
+      const std::uint64_t turn = ++last_turn_;
+      update(wanted, [turn](Account& account) { account.turn = turn; });
       on_granted();
     }
   }
@@ -142,6 +144,7 @@ void ClientMemory::Hold::await(const Claim& claim, std::function<void()> on_gran
   memory_.assign(*this, {claim.share, claim.lane, claim_.bytes});
   const std::uint64_t turn = ++memory_.last_turn_;
   memory_.update(claim_, [&](Account& account) {
+    if (account.waiters.empty()) account.turn = turn;
     account.waiters.emplace(turn, Waiter{this, claim.bytes, std::move(on_granted)});
     account.active -= claim_.bytes;
   });

@@ -5,8 +5,9 @@
 // other lanes leave. Within a lane, an address may hold as much as it leaves free: at most half, or a third if another one does the same
 // (dynamic thresholds: Choudhury and Hahne, 1998).
 //
-// A request that does not fit waits. The address that holds the least is served first, and its requests in their order. If all holders of
-// a lane wait, the first one gets what it needs, however much that is. So a waiter must ask for all that it needs to finish.
+// A request that does not fit waits. The address that holds the least is served first, equal ones take turns, and each one's requests keep
+// their order. If all holders of a lane wait, the first one gets what it needs, however much that is. So a waiter must ask for all that it
+// needs to finish.
 //
 // Any thread may call.
 #pragma once
@@ -34,6 +35,8 @@ class ClientMemory {
     std::uint64_t share = 0;  ///< see share_of()
     Lane lane = Lane::small;
     std::size_t bytes = 0;
+    /// The holder needs more to finish. Such claims only fit into a quarter of a lane, so that halted uploads cannot fill it.
+    bool is_partial = false;
   };
 
   /// Who waits for memory that a holder could free.
@@ -103,10 +106,11 @@ class ClientMemory {
   /// One address in one lane.
   struct Account : Sum {
     std::map<std::uint64_t, Waiter> waiters;  ///< by turn
+    std::uint64_t turn = 0;                   ///< when it began to wait, or was served last
   };
   struct Ledger : Sum {
     std::unordered_map<std::uint64_t, Account> accounts;  ///< by share
-    /// The accounts with waiters, by their active bytes and their first turn.
+    /// The accounts with waiters, by their active bytes and their turn.
     std::map<std::pair<std::uint64_t, std::uint64_t>, Account*> queue;
   };
 

@@ -6,14 +6,15 @@ namespace inkmesh::server {
 namespace {
 
 /// A client's speed is measured over this time.
-constexpr MonotonicMs kSpeedWindowMs = 3'000;
+constexpr MonotonicMs kSpeedWindowMs = 2'000;
 /// While a poorer address waits, a client must be fast enough to move all that it holds within this time.
 constexpr MonotonicMs kContendedHoldMs = 10'000;
 
 }  // namespace
 
 bool RequestMemory::hold(std::uint64_t share, std::size_t bytes, std::size_t bytes_max) {
-  return hold_.resize({share, ClientMemory::lane_for(bytes_max), bytes > kHttpSmallBytes ? bytes : 0});
+  return hold_.resize(
+      {share, ClientMemory::lane_for(bytes_max), bytes > kHttpSmallBytes ? bytes : 0, bytes < bytes_max});
 }
 
 bool RequestMemory::hold_answer(std::uint64_t share, HttpResponse& response) {

@@ -65,6 +65,23 @@ TEST_F(ClientMemoryTest, ThePoorestAddressIsServedFirstAndNobodyPassesIt) {
   EXPECT_EQ(granted, "cab");
 }
 
+TEST_F(ClientMemoryTest, AddressesThatHoldNothingTakeTurns) {
+  Hold& first = await(9, 100 * kOneMib, '.');
+  for (const char name : {'a', 'b', 'c', 'd'})
+    await(name == 'd' ? 2 : 1, 100 * kOneMib, name);
+  first.release();
+  for (const std::size_t next : {1, 4, 2})
+    holds[next].release();
+  EXPECT_EQ(granted, ".adbc");
+}
+
+TEST_F(ClientMemoryTest, HaltedUploadsLeaveMostOfTheLane) {
+  std::uint64_t share = 0;
+  while (holds.emplace_back(memory).resize({++share, Lane::large, kOneMib, true})) {
+  }
+  EXPECT_EQ(share, 26U);
+}
+
 TEST_F(ClientMemoryTest, OnlyHttpMayExceedItsLaneAndOnlyAlone) {
   Hold first(memory);
   Hold second(memory);
@@ -108,11 +125,12 @@ TEST_F(ClientMemoryTest, RandomUploadsStayWithinTheBoundAndAllEnd) {
         held += holds[i].bytes();
         if (wanted[i].bytes != 0 && !holds[i].waits()) running.push_back(i);
       }
-      ASSERT_LE(held, (100 + 2 * kUploadMibMax) * kOneMib) << seed;
+      ASSERT_LE(held, (100 + kUploadMibMax) * kOneMib) << seed;
       ASSERT_FALSE(running.empty()) << "all wait for each other, with seed " << seed;
       const std::size_t next = running[random() % running.size()];
       Hold& hold = holds[next];
-      if (hold.bytes() < wanted[next].bytes && !hold.resize({wanted[next].share, Lane::large, hold.bytes() + kOneMib}))
+      if (hold.bytes() < wanted[next].bytes &&
+          !hold.resize({wanted[next].share, Lane::large, hold.bytes() + kOneMib, true}))
         hold.await(wanted[next], [] {});
       if (hold.bytes() < wanted[next].bytes && random() % 30 != 0) continue;
       hold.release();
