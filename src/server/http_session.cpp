@@ -139,7 +139,9 @@ void HttpSession::watch_client(MonotonicMs now_ms) {
   if (phase_ == Phase::queued || phase_ == Phase::waiting) {
     if (client_has_left()) abandon();
   } else if (memory_.is_in_the_way(progress(now_ms), phase_ == Phase::body)) {
-    phase_ == Phase::body ? respond(memory_is_busy()) : connection_.end_writing();
+    if (phase_ != Phase::body) return connection_.end_writing();
+    // Otherwise it is the node that is slow.
+    if (!connection_.has_unread_input()) respond(memory_is_busy());
   }
 }
 

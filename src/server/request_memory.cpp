@@ -8,7 +8,7 @@ namespace {
 /// A client's speed is measured over this time.
 constexpr MonotonicMs kSpeedWindowMs = 2'000;
 /// While a poorer address waits, a client must be fast enough to move all that it holds within this time.
-constexpr MonotonicMs kContendedHoldMs = 10'000;
+constexpr MonotonicMs kContendedHoldMs = 20'000;
 
 }  // namespace
 

@@ -51,7 +51,7 @@ void FileDownloads::take(const server::AnswerDemand& demand) {
   Download& download = found->second;
   if (demand.bytes != 0) {
     download.wanted_bytes = demand.bytes;
-    return due_pieces_.push_back(demand.conn);
+    return due_pieces_[download.request.share].push_back(demand.conn);
   }
   if (download.file == nullptr) {
     SharedScan& scan = scans_.at(file_channel(download.request.drawing, download.request.name));
@@ -90,7 +90,7 @@ void FileDownloads::run(const Step& step) {
   while (!due_scans_.empty() && local_scan_reads_ < kDownloadReadsMax)
     read_for_scan(take_first(due_scans_), step);
   while (!due_pieces_.empty() && piece_reads_.size() < kDownloadReadsMax) {
-    const auto next = downloads_.find(take_first(due_pieces_));
+    const auto next = downloads_.find(take_due_piece());
     if (next != downloads_.end() && next->second.wanted_bytes != 0 && next->second.read == 0) read_piece(next, step);
   }
 }
@@ -183,6 +183,15 @@ void FileDownloads::send_head(Downloads::iterator download) {
   answer_(conn, std::move(response));
 }
 
+ConnId FileDownloads::take_due_piece() {
+  auto next = due_pieces_.upper_bound(last_share_);
+  if (next == due_pieces_.end()) next = due_pieces_.begin();
+  last_share_ = next->first;
+  const ConnId conn = take_first(next->second);
+  if (next->second.empty()) due_pieces_.erase(next);
+  return conn;
+}
+
 void FileDownloads::read_piece(Downloads::iterator download, const Step& step) {
   Download& state = download->second;
   const StoredFile::Part& part = state.file->parts.at(state.next_part);
@@ -209,7 +218,7 @@ void FileDownloads::on_piece(Downloads::iterator download, const Effect& answer)
         std::none_of(page->strokes.begin(), page->strokes.end(), is_of_part)) {
       for (const StrokePtr& stroke : page->strokes)
         state.skipped.raise(stroke->origin, stroke->seq);
-      return due_pieces_.push_back(conn);
+      return due_pieces_[state.request.share].push_back(conn);
     }
   }
   state.wanted_bytes = 0;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -71,6 +72,7 @@ class FileDownloads {
   void deliver(const SharedScan& ended, const HistoryPage& last);
   void note_streamed(const std::shared_ptr<const StoredFile>& file);
   void send_head(Downloads::iterator download);
+  ConnId take_due_piece();
   void read_piece(Downloads::iterator download, const Step& step);
   void on_piece(Downloads::iterator download, const Effect& answer);
 
@@ -81,7 +83,8 @@ class FileDownloads {
   // What run() has to do. A download in these may have ended, and another one may have its connection.
   std::deque<Channel> due_scans_;
   std::deque<ConnId> due_heads_;
-  std::deque<ConnId> due_pieces_;
+  std::map<std::uint64_t, std::deque<ConnId>> due_pieces_;  ///< by share; none is empty
+  std::uint64_t last_share_ = 0;                            ///< they take turns
   // By the connection under which the core was asked.
   std::map<ConnId, ScanRead> scan_reads_;
   std::map<ConnId, ConnId> piece_reads_;

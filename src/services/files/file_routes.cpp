@@ -19,8 +19,8 @@ const std::string& file_name_in(const server::RouteAddress& address) {
 }  // namespace
 
 server::HttpAction read_load_file(server::HttpRequest& request, const server::RouteAddress& address) {
-  return server::ServiceRequest::of(
-      LoadFile{request.conn, address.drawing, file_name_in(address), request.access.token == nullptr});
+  return server::ServiceRequest::of(LoadFile{request.conn, address.drawing, file_name_in(address),
+                                             request.access.token == nullptr, false, request.share});
 }
 
 server::HttpAction read_store_file(server::HttpRequest& request, const server::RouteAddress& address) {

@@ -26,6 +26,7 @@ struct LoadFile {
   std::string name;
   bool is_public = false;   ///< everybody may read it
   bool asks_homes = false;  ///< this node is no home of the drawing, so its copy may lack the file's removal
+  std::uint64_t share = 0;  ///< see ConnOpened
 };
 
 struct RemoveFile {
