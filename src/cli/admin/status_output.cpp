@@ -209,9 +209,9 @@ std::string report_json(const ClusterReport& report) {
   json.key("nodes").begin_array();
   for (const NodeAnswer& node : report.nodes) {
     json.begin_object().member("id", node.id).member("address", node.address).member("state", state_of(node));
+    json.key("status").raw(node.status ? on_one_line(node.status->json()) : "null");
     const RestartState restart = restart_state_of(node);
-    json.member("restart", restart.name()).member("restart_reasons", restart.reasons);
-    json.key("status").raw(node.status ? on_one_line(node.status->json()) : "null").end_object();
+    json.member("restart", restart.name()).member("restart_reasons", restart.reasons).end_object();
   }
   return json.end_array().end_object().take() + "\n";
 }
