@@ -243,7 +243,8 @@ it("HAProxy's nodes and certificate change while a client stays connected", asyn
   assert.ok(client.child.running);
   await client.stop();
 
-  assert.match(await planned('balancer', "sed -i 's/retries 3/retries 4/' draw.example.org/haproxy.cfg"), /^reload HAProxy, so all clients reconnect/m);
+  const edited = await planned('balancer', "sed -i 's/retries 3/retries 4\\n    stats auth ann:hunter2/' draw.example.org/haproxy.cfg");
+  assert.match(edited, /^ {2}remove: retries 3\n {2}add: retries 4\n {2}add: stats auth …\n! change the balancer's settings.*\nreload HAProxy, so all clients reconnect/m);
   await inside('rm /bin/kill; systemctl stop haproxy');
 });
 
