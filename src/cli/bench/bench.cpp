@@ -141,8 +141,8 @@ int run(const BenchArguments& arguments) {
   std::vector<std::string> drawings;
   Outcome outcome = load(arguments, cluster, url, urls, prefix, console, drawings);
   if (!outcome.failure.empty()) console.warn(outcome.failure);
-  if (stop_asked() && !drawings.empty())
-    console.say("deleting its drawings. After another Ctrl-C, `inkmesh bench --clean` deletes the rest");
+  if ((stop_asked() || !outcome.failure.empty()) && !drawings.empty())
+    console.say("deleting its drawings. If this does not finish, `inkmesh bench --clean` deletes the rest");
   outcome.drawings_left = delete_drawings(connection, drawings, console);
   outcome.drawings_deleted = drawings.size() - outcome.drawings_left;
   if (outcome.drawings_deleted != 0) console.say("deleted its " + counted(outcome.drawings_deleted, "drawing"));

@@ -144,8 +144,11 @@ std::string report_text(const BenchArguments& arguments, const Outcome& outcome)
     text +=
         "Deliveries were wrong: " + faults +
         ". Check any proxy on the way, and run `inkmesh status`. If neither explains it, this is a bug of inkmesh.\n";
+  } else if (!outcome.failure.empty()) {
+    text += "The run has failed.\n";
   } else if (outcome.deliveries != 0) {
-    text += "All " + std::to_string(outcome.deliveries) + " deliveries came once and in order.\n";
+    text += "All " + std::to_string(outcome.deliveries) +
+            " deliveries, with those of the warm-up, came once and in order.\n";
   }
   if (arguments.ramp && !outcome.steps.empty() && outcome.faults.text().empty())
     text += "\n" + capacity_text(arguments, outcome);

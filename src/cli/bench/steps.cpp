@@ -39,9 +39,8 @@ class Steps {
       crowd_.count(false, outcome_);
     } catch (const bench::ConnectionLost& loss) {
       fail(std::string("the run ended early, because it lost ") + loss.what() +
-           ". A node has stopped, or the balancer has found it too slow, or has run out of buffers "
-           "(tune.buffers.limit). "
-           "`inkmesh status` and the balancer's log show which");
+           ". Run `inkmesh status`. If all nodes are well, a balancer may have found one too slow, or have run out of "
+           "buffers (tune.buffers.limit)");
     } catch (const std::exception& error) {
       fail(error.what());
     }
@@ -118,7 +117,8 @@ class Steps {
     }
     const bool is_right = draw(first_groups(), kBacklogS);
     const Step& step = outcome_.steps.back();
-    if (step.is_within(UINT64_MAX)) outcome_.result = 0;
+    // The latencies are only those of the strokes that have arrived.
+    if (outcome_.failure.empty() && step.is_within(UINT64_MAX)) outcome_.result = 0;
     if (!is_right || step.is_within(kNoticeable)) return;
     // Whatever explains half of the latency.
     Bottleneck cause = bottleneck_of(step, step.p99() / 2);

@@ -103,7 +103,7 @@ it('measures an idle cluster without a question, and deletes only its own drawin
   assert.match(stdout, /^6 people in groups of 3 drew 5 strokes a second each, for 1 s\./);
   assert.match(stdout, /\ndelivery( +[\d.]+ m?s){5}\nacknowledgement /);
   assert.match(stdout, / m?s +\d+ +#{40}\n/);
-  assert.match(stdout, /All \d+ deliveries came once and in order/);
+  assert.match(stdout, /All \d+ deliveries, with those of the warm-up, came once and in order/);
   assert.match(stderr, /deleted its 2 drawings/);
   await onlyRealDrawings();
 });
