@@ -18,6 +18,12 @@ bool is_unlinked(const JsonObject& peer) {
   return peer.text("state") != "up" && peer.text("state") != "suspect";
 }
 
+bool has_hanging_disk(const NodeView& node) {
+  if (!node.status) return false;
+  const std::vector<std::string> codes = node.status->texts("problem_codes");
+  return std::count(codes.begin(), codes.end(), "disk_hangs") != 0;
+}
+
 /// It reaches no other node, or none reaches it.
 bool is_cut_off(const NodeView& node, const std::vector<NodeView>& all) {
   const std::vector<JsonObject> peers = node.status->objects("peers");
@@ -70,6 +76,7 @@ bool is_serving(const NodeView& node, const std::vector<NodeView>& all) {
 
 std::string why_no_restart(const NodeView& node, const std::vector<NodeView>& all) {
   if (!node.runs) return {};
+  if (has_hanging_disk(node)) return "the disk of " + node.id + " hangs, so the node would not start again";
   // A node that is away is the cause of what the others lack, so it is named first.
   const bool serves = is_serving(node, all);
   for (const NodeView& other : all) {

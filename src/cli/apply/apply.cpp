@@ -279,6 +279,10 @@ class ApplyCommand {
       if (const NodeStatus* const status = machine.status_of(place.node);
           status != nullptr && status->object("list_change").text("stage") != "none")
         steps_.push_back({place.host, place.node, {"wait until it has finished its change of the node list"}, {}});
+      if (const NodeStatus* const status = machine.status_of(place.node); status != nullptr && !status->flag("ready")) {
+        report.add_note(place.node + " accepts no clients now (" + joined(status->texts("reasons")) +
+                        "). The change ends only when it does again.");
+      }
       const Lines reasons = restart_reasons(machine, place.node, setup_.cluster());
       if (reasons.empty() || is_paused(place.node)) continue;
       steps_.push_back({place.host, place.node, {"restart it in its turn, for " + joined(reasons)}, {}});

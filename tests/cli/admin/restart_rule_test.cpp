@@ -39,6 +39,12 @@ std::string why_not_first(const std::vector<NodeView>& all) {
 const std::string kDown = R"("state":"down")";
 const std::string kUnready = R"("ready":false,"reasons":["full"])";
 
+TEST(RestartRule, ANodeWhoseDiskHangsKeepsRunningAndNamesIt) {
+  const std::string hangs = R"("problem_codes":["disk_hangs"])";
+  EXPECT_THAT(why_not_first({view("ws1", hangs), view("ws2"), view("ws3")}), HasSubstr("the disk of ws1 hangs"));
+  EXPECT_THAT(why_not_first({view("ws1", kUnready + "," + hangs), view("ws2"), view("ws3")}), HasSubstr("hangs"));
+}
+
 TEST(RestartRule, ANodeWaitsUntilAllOthersAreInStep) {
   EXPECT_EQ(why_not_first({view("ws1"), view("ws2", R"("problems":["85 % full"])"), view("ws3")}), "");
   for (const auto& [more, why] : std::vector<std::pair<std::string, std::string>>{
