@@ -106,7 +106,7 @@ std::string PlanReport::text() const {
       table.add(step);
     text += "\n" + table.text();
   } else {
-    text += "\nNothing to do: all machines have this folder already, so the nodes only reread their files.\n";
+    text += "\nNothing to do: all machines have this folder already.\n";
   }
   text += "\n";
   const bool stays = tolerances_before_ == std::vector{tolerance_after_};

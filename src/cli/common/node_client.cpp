@@ -202,7 +202,7 @@ std::optional<std::string> ClusterConnection::receive(milliseconds timeout) {
   if (type == "pong" || type == "welcome") return std::nullopt;
   if (type == "goaway") {
     socket_->close(kTimeout);
-    lose("the node is stopping");
+    lose("the node has sent its clients away, because it stops or has a health problem");
     return std::nullopt;
   }
   return message;

@@ -95,11 +95,11 @@ void report(const Setup& setup, const std::string& name, const std::string& root
   std::cout << (is_new ? "Created the cluster " : "Updated the cluster ") << name << " with " << counted(nodes, "node")
             << (machines == nodes ? "" : " on " + counted(machines, "server"))
             << (is_new || setup.added().empty() ? "" : ", and added " + joined(setup.added()))
-            << ". Install its folders in this order:\n\n";
+            << ". Install it with:\n\n  inkmesh apply " << root
+            << "\n\nTo do that by hand instead, install its folders in this order:\n\n";
   print_install_commands(setup);
   std::cout << "\nThen, on a server: inkmesh status https://" << name << " --wait " << (is_new ? 120 : 3600) << '\n';
   print_retirements(setup);
-  std::cout << "One command does all of that: inkmesh apply " << root << '\n';
   if (is_new) std::cout << "To let a person sign in and make boards: inkmesh invite NAME\n";
   if (is_new && machines == 1) {
     std::cout << "If you meant to add this server to a cluster, delete " << setup.folder().path("")

@@ -113,13 +113,14 @@ void add_disk_health(const CoreStatus& core, Problems& out) {
     const std::string seen = disk.waited_ms < 1000
                                  ? " has hung, and is not yet reliable again"
                                  : " hangs: an operation has waited for " + counted(disk.waited_ms / 1000, "second");
-    out.push_back({ProblemCode::disk_hangs,
-                   subject + seen + ". " + core.self +
-                       (core.ready ? " keeps its clients until another node is better off, and they wait for their "
-                                     "acknowledgements."
-                                   : " sends its clients to other nodes.") +
-                       " No acknowledged stroke is lost. On its server, check the disk and the kernel's log (dmesg). " +
-                       core.self + " continues by itself when the disk does, and a restart does not help."});
+    out.push_back(
+        {ProblemCode::disk_hangs,
+         subject + seen + ". " + core.self +
+             (core.ready ? " keeps its clients for some seconds, or for as long as no other node is well. They "
+                           "wait for their acknowledgements."
+                         : " sends its clients to other nodes.") +
+             " No acknowledged stroke is lost. On its server, check the disk and the kernel's log (dmesg). " +
+             core.self + " continues by itself when the disk does, and a restart does not help."});
   }
 }
 
@@ -211,9 +212,10 @@ void add_restart(const Snapshot& now, Problems& out) {
     return;
   }
   std::replace(keys.begin(), keys.end(), std::string("nodes"), std::string("the addresses at which it listens"));
-  out.push_back(
-      {ProblemCode::needs_restart,
-       begin + joined(keys) + ". Until then it uses the old values. Run inkmesh restart " + self + " on its server."});
+  out.push_back({ProblemCode::needs_restart,
+                 begin + joined(keys) +
+                     ". Until then it uses the old values. Run inkmesh apply, or without a folder inkmesh restart " +
+                     self + " on its server."});
 }
 
 void add_reload(const Snapshot& now, Problems& out) {
