@@ -84,6 +84,7 @@ class HttpMemory : public ServerTest {
 
 TEST_F(HttpMemory, RequestsReachTheNodeOnlyAsTheirAnswersFit) {
   std::vector<RawClient> readers;
+  readers.reserve(20);
   for (int i = 0; i < 20; ++i)
     readers.push_back(ask("GET /channels/d/strokes"));
   asked(7);
@@ -119,6 +120,7 @@ TEST_F(HttpMemory, ASlowReaderGivesWayToAnotherAddress) {
 
 TEST_F(HttpMemory, AWaitEndsWithA503) {
   std::vector<RawClient> readers;
+  readers.reserve(40);
   for (int i = 0; i < 40; ++i)
     readers.push_back(ask("GET /documents/a"));
   asked(7);

@@ -136,9 +136,11 @@ class NodeWatch {
     for (std::size_t node = 0; node < nodes_.size(); ++node) {
       if (!nodes_[node].awaits_turn || !is_pending(node)) continue;
       const auto& [id, host] = listed_[node];
-      const Outcome outcome = machines_.run(host, "systemctl stop " + shell_quoted("inkmesh-restart@" + id));
+      std::string unit = "inkmesh-restart@" + id;
+      const Outcome outcome = machines_.run(host, "systemctl stop " + shell_quoted(unit));
       if (outcome.code != 0)
-        throw std::runtime_error("inkmesh-restart@" + id + " cannot be stopped at " + host + ": " + outcome.errors);
+        throw std::runtime_error(
+            unit.append(" cannot be stopped at ").append(host).append(": ").append(outcome.errors));
       had_any = true;
     }
     return had_any;
