@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "services/documents/update_news.h"
 #include "services/yjs/contradiction.h"
 
 namespace inkmesh::node {
@@ -35,19 +36,24 @@ std::vector<EditRequest> HeldEdits::take() {
   return std::exchange(edits_, {});
 }
 
-std::optional<HeldEdits::Finding> HeldEdits::compare(Document& document, DocumentClients& clients,
-                                                     DocumentClient& client) {
+std::optional<HeldEdits::Finding> HeldEdits::review(Document& document, DocumentClients& clients,
+                                                    DocumentClient& client) {
   if (finding_ != nullptr) return *finding_;
-  if (document.worker().is_busy() || !document.use_updates()) return std::nullopt;
+  const bool repeats = repeats_clocks(edits_.front(), document);
+  if (document.worker().is_busy() || (repeats && !document.use_updates())) return std::nullopt;
   finding_ = std::make_shared<std::optional<Finding>>();
   const CheckedUpdatePtr& update = edits_.front().update;
-  DocumentContent::Updates stored = document.content().after({});
+  DocumentContent::Updates stored = repeats ? document.content().after({}) : DocumentContent::Updates();
   const std::size_t work = stored.work() + update->bytes.size();
   clients.charge(client, work);
-  document.worker().run(client.share, work,
-                        [finding = finding_, sent = SharedBytes(update, &update->bytes), all = std::move(stored.all)] {
-                          return [finding, found = yjs::find_contradiction(sent, all)] { *finding = Finding{found}; };
-                        });
+  const auto find = [sent = SharedBytes(update, &update->bytes), all = std::move(stored.all),
+                     news = UpdateNews(update, document.content().summary())] {
+    const std::optional<yjs::Id> contradiction = all.empty() ? std::nullopt : yjs::find_contradiction(sent, all);
+    return Finding{contradiction, contradiction ? std::vector<SharedBytes>() : news.pieces()};
+  };
+  document.worker().run(client.share, work, [finding = finding_, find] {
+    return [finding, found = find()] { *finding = found; };
+  });
   return *finding_;
 }
 

@@ -1,5 +1,5 @@
 // The edits of a person that wait for the document's content. Until a document is loaded, the node cannot tell what is new in an edit,
-// and a client's old copy would be stored whole. A posted update that repeats clocks also waits until its content has been compared.
+// and a client's old copy would be stored whole. A posted update that repeats clocks or is long also waits for the document's worker.
 #pragma once
 
 #include <cstddef>
@@ -32,9 +32,10 @@ class HeldEdits {
 
   struct Finding {
     std::optional<yjs::Id> contradiction;  ///< see yjs::find_contradiction()
+    std::vector<SharedBytes> pieces;       ///< see UpdateNews
   };
-  /// Compares the first edit with the loaded document. Nothing: the document wakes its people when there is more to do.
-  std::optional<Finding> compare(Document& document, DocumentClients& clients, DocumentClient& client);
+  /// Compares the first edit with the loaded document, and cuts it into pieces. Nothing: the document wakes its people when there is more to do.
+  std::optional<Finding> review(Document& document, DocumentClients& clients, DocumentClient& client);
 
  private:
   DocumentContext& context_;

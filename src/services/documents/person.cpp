@@ -9,7 +9,7 @@
 #include "base/close_codes.h"
 #include "base/json_writer.h"
 #include "inkmesh/problem_codes.h"
-#include "services/yjs/combine.h"
+#include "services/documents/update_news.h"
 #include "services/yjs/derived_deletions.h"
 
 namespace inkmesh::node {
@@ -19,8 +19,6 @@ namespace {
 constexpr std::size_t kPersonBytes = 2'000;
 /// A look at a person counts as the work for so many bytes.
 constexpr std::size_t kServeBytes = 1'000;
-/// A longer update is written anew, which joins its structs.
-constexpr std::size_t kStoredWholeBytesMax = 1'000;
 constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
@@ -33,29 +31,6 @@ bool is_only_derived(const yjs::Outline& news, Document& document) {
   if (!news.inserted.empty() || !document.use_updates()) return false;
   const DocumentContent::Updates updates = document.content().after({});
   return updates.work() <= kDerivedWorkMax && yjs::are_derived(updates.all, news.deletions);
-}
-
-/// True if the document has some of the update's clocks.
-bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
-  const auto any_in = [](const std::vector<yjs::ClockRange>& ranges, const yjs::ClockSet& clocks) {
-    return std::any_of(ranges.begin(), ranges.end(),
-                       [&clocks](const yjs::ClockRange& range) { return clocks.count(range) != 0; });
-  };
-  return any_in(update.inserted, stored.inserted()) || any_in(update.deletions, stored.deleted());
-}
-
-/// The update as it is stored: without what the document has, and in pieces that all nodes read. A client with a copy of its own, or a
-/// back end, may send the whole document. That would bring erased text back to the disks, and count as its author's in the history.
-std::vector<SharedBytes> news_in(const CheckedUpdatePtr& update, const yjs::Summary& stored) {
-  const SharedBytes whole(update, &update->bytes);
-  const yjs::Outline& outline = update->outline;
-  if (whole->size() <= kStoredWholeBytesMax && outline.is_regular && !overlaps(outline, stored)) return {whole};
-  yjs::Selection selection{std::make_shared<const yjs::StateVector>(stored.state_vector()), nullptr, true};
-  selection.written = std::make_shared<const yjs::Deletions>(stored.deleted().missing(outline.deletions));
-  std::vector<SharedBytes> pieces;
-  for (std::string& piece : yjs::combine({whole}, selection, kStoredPiece))
-    pieces.push_back(share_bytes(std::move(piece)));
-  return pieces;
 }
 
 /// Hocuspocus has no error for a stateless message, and a denial would end the room.
@@ -236,8 +211,9 @@ bool Person::completes(const yjs::Outline& step2) const {
 
 void Person::take(const EditRequest& edit) {
   if (state_ == State::outside) return accept(edit);
-  const bool needs_comparison = is_request() && HeldEdits::repeats_clocks(edit, *document_);
-  if (document_->was_loaded() && held_.empty() && !needs_comparison) return accept(edit);
+  const bool is_long = edit.update->bytes.size() > context_.sizes.read_here_bytes;
+  const bool needs_review = is_request() && (is_long || HeldEdits::repeats_clocks(edit, *document_));
+  if (document_->was_loaded() && held_.empty() && !needs_review) return accept(edit);
   if (held_.add(edit)) return wake();
   if (is_request()) return reject({kCloseTryAgainLater, kNoMemoryForMessages});
   release_held();
@@ -253,10 +229,10 @@ void Person::release_held() {
 /// The document is loaded.
 void Person::review_held() {
   if (!is_request()) return release_held();
-  const std::optional<HeldEdits::Finding> finding = held_.compare(*document_, clients_, to_.client);
+  const std::optional<HeldEdits::Finding> finding = held_.review(*document_, clients_, to_.client);
   if (!finding) return;
   const EditRequest edit = held_.take().front();
-  if (!finding->contradiction) return accept(edit);
+  if (!finding->contradiction) return accept(edit, finding->pieces);
   ++context_.dropped.invalid;
   reject({kCloseBadRequest,
           "the update contradicts the document, which has other content from clientID " +
@@ -265,11 +241,12 @@ void Person::review_held() {
           0, ProblemCode::update_contradicts});
 }
 
-void Person::accept(const EditRequest& edit) {
+/// `pieces`: see UpdateNews. Empty: they are not made yet.
+void Person::accept(const EditRequest& edit, std::vector<SharedBytes> pieces) {
   const yjs::Outline& outline = edit.update->outline;
   Receipts::Pending pending;
   if (!edit.is_step2 && count_edit(outline)) pending.answers = 1;
-  const bool is_stored = state_ != State::outside && upload(edit, pending);
+  const bool is_stored = state_ != State::outside && upload(edit, std::move(pieces), pending);
   if (state_ != State::in_step && std::exchange(pending.answers, 0) != 0) receipts_.withhold_one();
   if (!is_stored) return;
   // A step 2 leaves out what the node has, which may be edits of this client.
@@ -290,11 +267,11 @@ void Person::accept(const EditRequest& edit) {
 }
 
 /// Sets the ticket, unless the update has no news. False: the person has been rejected.
-bool Person::upload(const EditRequest& edit, Receipts::Pending& pending) {
+bool Person::upload(const EditRequest& edit, std::vector<SharedBytes> pieces, Receipts::Pending& pending) {
   const yjs::Summary& stored = document_->content().summary();
   const yjs::Outline lacking = stored.lacking(edit.update->outline);
   if (lacking.empty() || (edit.is_step2 && is_only_derived(lacking, *document_))) return true;
-  const std::vector<SharedBytes> pieces = news_in(edit.update, stored);
+  if (pieces.empty()) pieces = UpdateNews(edit.update, stored).pieces();
   std::size_t bytes = uploads_.pending_bytes(document_->conn()) + lacking.ranges() * kStoredRangeBytes;
   for (const SharedBytes& piece : pieces)
     bytes += piece->size();

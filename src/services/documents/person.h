@@ -131,8 +131,8 @@ class Person final : public Participant {
   Echo echo_of_step2(const yjs::Outline& update) const;
   void release_held();
   void review_held();
-  void accept(const EditRequest& edit);
-  bool upload(const EditRequest& edit, Receipts::Pending& pending);
+  void accept(const EditRequest& edit, std::vector<SharedBytes> pieces = {});
+  bool upload(const EditRequest& edit, std::vector<SharedBytes> pieces, Receipts::Pending& pending);
   void greet();
   void tell_room_state();
   void update_presence();
