@@ -124,3 +124,16 @@ export function callHistory(node, room, { query = '', method = 'GET', token } = 
     return { status: answer.status, bytes, json };
   });
 }
+
+/** The update of an editor's document, with about 200 bytes and a bold word in each paragraph. */
+export function richText(paragraphs) {
+  const doc = new Y.Doc();
+  const words = (count) => Array.from({ length: count }, () => Math.random().toString(36).slice(2, 8)).join(' ');
+  doc.getXmlFragment('default').insert(0, Array.from({ length: paragraphs }, () => {
+    const [paragraph, text] = [new Y.XmlElement('paragraph'), new Y.XmlText()];
+    text.applyDelta([{ insert: words(12) }, { insert: words(1), attributes: { bold: {} } }, { insert: words(4) }]);
+    paragraph.insert(0, [text]);
+    return paragraph;
+  }));
+  return Y.encodeStateAsUpdate(doc);
+}
