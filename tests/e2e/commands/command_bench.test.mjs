@@ -247,7 +247,7 @@ it('uses all nodes if it is given one, and deletes its drawings when that node d
   await node.kill();
   assert.deepEqual(await child.exited, { code: 1, signal: null }, child.stderr);
   assert.match(child.stderr, /ended early[^]*deleted its 2 drawings/);
-  assert.doesNotMatch(child.stdout, /wrong/);
+  assert.equal(child.stdout, 'The run has failed.\n');
   node.start();
   await cluster.ready();
   await onlyRealDrawings();
