@@ -51,9 +51,8 @@ std::optional<HeldEdits::Finding> HeldEdits::review(Document& document, Document
     const std::optional<yjs::Id> contradiction = all.empty() ? std::nullopt : yjs::find_contradiction(sent, all);
     return Finding{contradiction, contradiction ? std::vector<SharedBytes>() : news.pieces()};
   };
-  document.worker().run(client.share, work, [finding = finding_, find] {
-    return [finding, found = find()] { *finding = found; };
-  });
+  document.worker().run(client.share, work,
+                        [finding = finding_, find] { return [finding, found = find()] { *finding = found; }; });
   return *finding_;
 }
 
