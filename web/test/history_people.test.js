@@ -117,3 +117,12 @@ test('somebody has begun before a step if any earlier one is his, under any name
     [false, false, false, true, true, true],
   );
 });
+
+test('a person without a name takes nobody’s colour', () => {
+  for (let number = 0; number < 50; ++number) {
+    const person = { name: `Guest ${number}` };
+    const [nameless, named] = distinctColors([{}, person]);
+    assert.equal(named, colorOf(person));
+    assert.notEqual(nameless, named);
+  }
+});

@@ -29,13 +29,18 @@ export function colorOf({ name, color, user }) {
 }
 
 /**
- * Colours that tell up to twelve people apart. Each keeps that of colorOf(), unless somebody before has a similar one.
+ * Colours that tell up to twelve people apart. Each keeps that of colorOf(), unless somebody before has a similar one. People
+ * without a name choose last, because no other page shows them in a colour.
  *
  * @param {Parameters<typeof colorOf>[0][]} people
  */
 export function distinctColors(people) {
   const taken = new Set();
-  return people.map((person, i) => {
+  /** @type {string[]} */
+  const colors = [];
+  const rankOf = (/** @type {number} */ at) => Number(!people[at].name && !people[at].user);
+  for (const [i, at] of [...people.keys()].sort((a, b) => rankOf(a) - rankOf(b)).entries()) {
+    const person = people[at];
     if (i % COLORS.length === 0) taken.clear();
     const palette = person.user ? RESERVED : COLORS;
     const own = colorOf(person);
@@ -47,6 +52,7 @@ export function distinctColors(people) {
       [own, ...others].find((color) => near.every((by) => !taken.has(hueOf(color, by))));
     const color = freeOf([-1, 0, 1]) ?? freeOf([0]);
     taken.add(hueOf(color));
-    return color;
-  });
+    colors[at] = color;
+  }
+  return colors;
 }
