@@ -98,6 +98,18 @@ it('a client may have seen a stroke that vanishes only if its node may have lost
   assert.match(difference(3), /ann on c/);
 });
 
+it('a client is told to start over only if a node may have lost a stroke that it has seen', () => {
+  const client = { name: 'ann' };
+  const startOver = () => checker.received(client, { type: 'subscribed', channel: 'c', mode: 'full', cursor: {} });
+  checker.followers.set('ann c', { client, channel: 'c', position: { 'ws1~a': 2 } });
+  checker.mayLoseUnacknowledged('ws2');
+  startOver();
+  assert.match(checker.violations.splice(0).join(), /came back with a cursor/);
+  checker.mayLoseUnacknowledged('ws1');
+  startOver();
+  assert.deepEqual([checker.violations, checker.followers.get('ann c').position], [[], {}]);
+});
+
 it('finds removed strokes that return or stay readable, lost strokes, and holes', () => {
   const removals = new Removals(world);
   removals.shapes = [

@@ -116,6 +116,9 @@ export class FaultChecker extends Checker {
   }
 
   subscribed(client, message) {
+    const name = key(client.name, message.channel);
+    const seen = Object.keys(this.followers.get(name)?.position ?? {});
+    if (message.mode === 'full' && seen.some((origin) => this.mayBeLost(origin))) this.followers.delete(name);
     super.subscribed(client, message);
     this.journal.note('subscribed', { client: client.name, channel: message.channel, mode: message.mode, at: client.welcome?.node });
   }
