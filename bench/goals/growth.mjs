@@ -1,6 +1,6 @@
 // Commands and HTTP routes at a usual size and at ten times it: CPU time, memory and the longest stall of the loop.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster, inkmesh } from '../../tests/e2e/support/cluster.mjs';
@@ -46,7 +46,7 @@ async function jobsFor(node, folder, times) {
     }
   };
   const post = (/** @type {Record<string, string>} */ headers = {}) => ({ method: 'POST', headers, body: JSON.stringify({ data: penStroke() }) });
-  let fileName = '';
+  const fileName = createHash('sha256').update(file).digest('hex');
   return {
     'inkmesh draw': command('draw', node.http, 'drawn', strokes),
     'inkmesh tail': command('tail', node.http, 'drawn', '--once'),
@@ -63,9 +63,7 @@ async function jobsFor(node, folder, times) {
     'POST strokes': many(() => ['/channels/posted/strokes', post()]),
     'POST strokes with Idempotency-Key': many((number) => ['/channels/keyed/strokes', post({ 'Idempotency-Key': `key-${number}` })]),
     'POST strokes of new drawings': many((number) => [`/channels/small_${number}/strokes`, post()]),
-    async 'POST a file'() {
-      fileName = JSON.parse(`${await call('/channels/drawn/files', { method: 'POST', body: file })}`).name;
-    },
+    'POST a file': () => call('/channels/drawn/files', { method: 'POST', body: file }),
     'GET a file': async () => assert.ok(file.equals(await call(`/channels/drawn/files/${fileName}`))),
     'POST a document': () => call('/documents/text', { method: 'POST', body: text }),
     'GET a document': () => call('/documents/text'),
