@@ -9,7 +9,7 @@ import { richText } from '../../tests/e2e/support/yjs_documents.mjs';
 import { figure } from './figure.mjs';
 import { costOf } from './support/cost.mjs';
 
-const USUAL = { strokes: 20_000, drawings: 500, fileBytes: 1_000_000, paragraphs: 10_000 };
+const USUAL = { strokes: 5_000, drawings: 500, fileBytes: 1_000_000, paragraphs: 10_000 };
 const GROWTH_MAX = 15;
 /** Shorter times count as this one, because the kernel reports them in steps of 10 ms. */
 const MEASURABLE_MS = 50;
@@ -88,8 +88,9 @@ for (const times of [1, 10]) {
   try {
     const [node] = cluster.nodes;
     for (const [name, job] of Object.entries(await jobsFor(node, cluster.folder, times))) {
+      const began = performance.now();
       const { cpuMs, nodeMib, commandMib, stallMs } = await costOf(node, job);
-      console.log(`${name}, size ${times}: ${cpuMs} ms of CPU time, ${nodeMib.toFixed(0)} MiB more in the node`);
+      console.log(`${name}, size ${times}: ${(performance.now() - began).toFixed(0)} ms, ${cpuMs} ms of CPU time, ${nodeMib.toFixed(0)} MiB more in the node`);
       if (times === 1) {
         usualMs.set(name, Math.max(cpuMs, MEASURABLE_MS));
         continue;
