@@ -59,8 +59,9 @@ StrokeSource::StrokeSource(const std::string& path) : name_(path == "-" ? "stand
 }
 
 std::optional<std::string> StrokeSource::next() {
-  if (ready_.empty() && !at_end_) {
-    if (!input_ended_) read_some();
+  if (!at_end_ && !is_picture_) take_lines();
+  if (ready_.empty() && !input_ended_) {
+    read_some();
     if (!is_picture_) take_lines();
   }
   if (ready_.empty()) return std::nullopt;

@@ -183,6 +183,17 @@ TEST_F(StrokeSourceTest, ReadsLongFiles) {
   EXPECT_EQ(strokes.back(), "49999");
 }
 
+TEST_F(StrokeSourceTest, AFileMayBeLongerThanTheLongestValue) {
+  const std::string line = '"' + std::string(1000, 'x') + "\"\n";
+  std::ofstream file(path_, std::ios::binary);
+  for (int i = 0; i < 70'000; ++i)
+    file << line;
+  file.close();
+  StrokeSource source(path_);
+  for (int i = 0; i < 2000; ++i)
+    ASSERT_TRUE(source.next());
+}
+
 TEST_F(StrokeSourceTest, RefusalsHaveTheLineNumber) {
   EXPECT_EQ(refusal_of("1\n{\"a\":}\n"), ":2: not JSON: expected a value (byte 6) at: }");
   EXPECT_EQ(refusal_of("1\n\"" + std::string(70'000, 'x') + "\"\n"), ":2: a stroke of 70002 bytes; at most 65536");
