@@ -92,6 +92,15 @@ TEST(Rest, AHomeThatReturnsGetsWhatWasDrawnMeanwhile) {
   EXPECT_TRUE(scene.converges(5_s));
 }
 
+TEST(Rest, AHomeThatWasCutOffGetsWhatWasDrawnMeanwhile) {
+  ExtraCopy scene(86'400'000, 1);
+  scene.world.network().isolate(scene.world.homes(kDrawing).front());
+  scene.author.publish(kDrawing);
+  scene.world.run_for(20_s);
+  scene.world.network().heal_all();
+  EXPECT_TRUE(scene.converges(5_s));
+}
+
 TEST(Rest, DrawingsLeaveTheMemoryWhileTheirHomeIsDown) {
   constexpr unsigned drawings = 400;
   constexpr std::size_t owed = 10;
