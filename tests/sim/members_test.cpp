@@ -311,6 +311,7 @@ TEST(OldStores, WithoutTheirListTheyResyncForAFileWithMoreCopies) {
   // With three copies one node would know all strokes, but the old ones have only two.
   scene.world.node(0).start();
   scene.world.run_for(3_s);
+  EXPECT_TRUE(scene.world.node(0).core().status().needs_resync);
   EXPECT_EQ(scene.complete_drawings(), 0U);
   scene.world.start();
   EXPECT_TRUE(scene.converges(20_s));

@@ -51,7 +51,7 @@ foreach(pair
     trust_restarted_nodes=Restarts.BesideAFailureLeaveHistoriesIncompleteAtAllNodes
     acknowledge_while_unplaced=Starting.EmptyNodesDoNothingUntilTheyHaveMetAllOthers
     forget_returned_homes=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
-    forget_unconfirmed=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
+    forget_unconfirmed=Rest.AHomeThatWasCutOffGetsWhatWasDrawnMeanwhile
     count_given_copies=ExtraCopies.AHomeStopsCountingACopyThatWasDropped
     keep_mark_of_old_list=OldStores.WithoutTheirListTheyResyncForAFileWithMoreCopies
     forget_changed_channels=Rest.TheNextProcessOffersWhatAHomeHasNotConfirmed
@@ -100,6 +100,8 @@ foreach(pair
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff
     follow_empty_disk=ShorterFile.ANodeWithAnEmptyDiskDoesNotMakeTheOthersDropNodes
     count_replaced_disks=ShorterFile.OneDeadNodeIsNeededIfAnotherHasLostItsDisk
+    ignore_lost_disk=RemovalAfterLoss.AnEmptyDiskStillCountsWhileItsNodeIsAway
+    resynced_at_once=Files/Scenarios.GiveTheWrittenOutput/removal_comes_first
     forget_own_loss=RemovalAfterLoss.TheOnlyRemainingNodeCountsItsOwnLoss
     trust_unreachable_disks=RemovalAfterLoss.ThreeCopiesSurviveASecondLossThatNobodyHasSeen
     drop_running_node=RemovalAfterLoss.ThreeCopiesLetTheClusterDropADeadNodeButNoRunningOne
@@ -160,14 +162,12 @@ foreach(rare
     give_away_as_home=400
     give_up_at_once=71
     hash_past_lost_stroke=16
-    ignore_lost_disk=101
     ignore_reported_duplicates=129
     keep_duplicate=17
     keep_refused_strokes=48
     miss_sessions=673
     number_again_after_giving=68
     pause_past_unsent=14
-    resynced_at_once=46
     send_all_away=28
     send_without_room=47
     stop_at_last_gap=18

@@ -42,9 +42,10 @@ class Retried : public Scene {
     EXPECT_TRUE(acknowledged(author, 4_s));
   }
 
-  void remove_second_copy(bool permanently) {
+  void remove_second_copy(bool permanently, bool shape_continues = false) {
     RangeSet removes({{author.acks().front().origin, {{1, 1}}}});
     if (permanently) core::add_marked(removes, core::kExpunged);
+    if (shape_continues) removes.add(RangeKey::shapes_continue(), {1, 1});
     author.remove(kDrawing, removes);
     EXPECT_TRUE(acknowledged(author, 4_s));
   }
@@ -164,15 +165,17 @@ TEST(Orphans, OnlyABackupHasTheFirstCopy) {
 }
 
 TEST(Orphans, APermanentRemovalReachesACopyInTheHistory) {
-  Retried scene(1000);
-  scene.author.subscribe(kDrawing);
-  scene.heal(3_s);
-  scene.author.clear(kDrawing);
-  scene.author.unsubscribe(kDrawing);
-  scene.world.run_for(120_s);
-  ASSERT_EQ(with_data(scene.complete_history(1, true)), 2);
-  scene.remove_second_copy(true);
-  scene.expect_removed(true);
+  for (const bool shape_continues : {false, true}) {
+    Retried scene(1000);
+    scene.author.subscribe(kDrawing);
+    scene.heal(3_s);
+    scene.author.clear(kDrawing);
+    scene.author.unsubscribe(kDrawing);
+    scene.world.run_for(120_s);
+    ASSERT_EQ(with_data(scene.complete_history(1, true)), 2);
+    scene.remove_second_copy(true, shape_continues);
+    scene.expect_removed(true);
+  }
 }
 
 TEST(Orphans, NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete) {

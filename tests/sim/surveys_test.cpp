@@ -176,6 +176,8 @@ TEST(Feed, ANodeWithAnEmptyDiskMakesNoPageComplete) {
     EXPECT_FALSE(ask(scene, node, {ChangesWanted{}}).complete) << node;
     EXPECT_FALSE(ask(scene, node, {SizesWanted{}}).complete) << node;
   }
+  const auto nodes = ask(scene, 0, {CopiesWanted{}}).backup.value().nodes;
+  EXPECT_EQ(nodes.at(2).quality, SurveyAnswer::Quality::partial) << "a backup must not rely on it either";
 }
 
 TEST(Feed, HasBothVersionsIfTheCopiesDiffer) {
