@@ -176,7 +176,7 @@ TEST(Feed, ANodeWithAnEmptyDiskMakesNoPageComplete) {
     EXPECT_FALSE(ask(scene, node, {ChangesWanted{}}).complete) << node;
     EXPECT_FALSE(ask(scene, node, {SizesWanted{}}).complete) << node;
   }
-  const auto nodes = ask(scene, 0, {CopiesWanted{}}).backup.value().nodes;
+  const auto nodes = ask(scene, 0, {StrokesWanted{}}).backup.value().nodes;
   EXPECT_EQ(nodes.at(2).quality, SurveyAnswer::Quality::partial) << "a backup must not rely on it either";
 }
 
