@@ -32,7 +32,7 @@ async function jobsFor(node, folder, times) {
     watch(child.pid);
     assert.equal((await child.exited).code, 0, child.stderr);
   };
-  /** @param {string} target @param {RequestInit} [request] */
+  /** @param {string} target @param {any} [request] The options of fetch(). */
   const call = async (target, request) => {
     const answer = await fetch(node.http + target, request);
     const body = Buffer.from(await answer.arrayBuffer());

@@ -176,8 +176,8 @@ TEST(Feed, ANodeWithAnEmptyDiskMakesNoPageComplete) {
     EXPECT_FALSE(ask(scene, node, {ChangesWanted{}}).complete) << node;
     EXPECT_FALSE(ask(scene, node, {SizesWanted{}}).complete) << node;
   }
-  const auto nodes = ask(scene, 0, {StrokesWanted{}}).backup.value().nodes;
-  EXPECT_EQ(nodes.at(2).quality, SurveyAnswer::Quality::partial) << "a backup must not rely on it either";
+  const BackupAnswer for_backup = ask(scene, 0, {StrokesWanted{}}).backup.value();
+  EXPECT_THAT(for_backup.nodes, testing::Contains(testing::FieldsAre("ws3", SurveyAnswer::Quality::partial)));
 }
 
 TEST(Feed, HasBothVersionsIfTheCopiesDiffer) {
