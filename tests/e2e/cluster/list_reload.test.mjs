@@ -122,10 +122,7 @@ it('a change goes on after nodes that stay and nodes that leave were killed', as
     await until(`${node.id} waits again`, async () => (await node.status()).list_change.stage === 'waiting');
   }
   // With three copies, the change would continue without a node that is not linked yet, and drop it.
-  await until('all are linked again', async () => {
-    const statuses = await Promise.all([stays, ...leaving].map((node) => node.status()));
-    return statuses.every(({ peers }) => peers.every(({ state }) => state === 'up'));
-  });
+  await cluster.linked();
   leaving[2].reload();
   for (const node of leaving) {
     await until(`${node.id} has left`, async () => (await node.status()).list_change.stage === 'left');

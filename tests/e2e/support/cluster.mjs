@@ -298,8 +298,13 @@ export class Cluster {
   }
 
   async ready() {
+    await Promise.all(this.nodes.filter((node) => node.running).map((node) => node.ready()));
+    await this.linked();
+  }
+
+  /** Also for nodes that accept no clients. */
+  async linked() {
     const running = this.nodes.filter((node) => node.running);
-    await Promise.all(running.map((node) => node.ready()));
     await until('every node sees every other', async () => {
       for (const node of running) {
         const up = (await node.status()).peers.filter((peer) => peer.state === 'up').length;
