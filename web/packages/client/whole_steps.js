@@ -25,7 +25,8 @@ export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION
  * @property {number} first
  * @property {number} count
  * @property {Set<number>} ops Of the strokes that have arrived.
- * @property {Map<number, number>} withdrawn By the op of each withdrawal: its count.
+ * @property {Set<number>} withdrawals Their ops.
+ * @property {number} withdrawn The sum of their counts.
  * @property {number} at When its last stroke arrived.
  *
  * @typedef {object} Author
@@ -156,12 +157,13 @@ export class WholeSteps {
       if (author) author.op = Math.max(author.op, op);
       for (const step of author?.steps.values() ?? []) {
         const [, first, count] = WITHDRAWAL.exec(shapeIn(stroke.removes)) ?? [];
-        if (Number(first) === step.first) step.withdrawn.set(op, Number(count));
-        else if (op >= step.first && op < step.first + step.count) step.ops.add(op);
+        if (Number(first) === step.first) {
+          if (!step.withdrawals.has(op)) step.withdrawn += Number(count);
+          step.withdrawals.add(op);
+        } else if (op >= step.first && op < step.first + step.count) step.ops.add(op);
         else continue;
         step.at = now;
-        if ([...step.withdrawn.values()].reduce((sum, n) => sum + n, step.ops.size) >= step.count)
-          release(client, step);
+        if (step.ops.size + step.withdrawn >= step.count) release(client, step);
       }
     }
     for (const [client, author] of this.#waiting) {
@@ -194,7 +196,9 @@ export class WholeSteps {
     if (!steps.has(first))
       steps.set(
         first,
-        first === passed?.first ? passed : { first, count, ops: new Set(), withdrawn: new Map(), at: 0 },
+        first === passed?.first
+          ? passed
+          : { first, count, ops: new Set(), withdrawals: new Set(), withdrawn: 0, at: 0 },
       );
     this.#authors.set(client, author);
     this.#waiting.set(client, author);
