@@ -292,6 +292,41 @@ test('nobody waits for the parts of a step that its author has taken back before
   }
 });
 
+test('a withdrawal that arrives twice counts once', async () => {
+  const { take, step, screens } = await reader();
+  const once = { data: undefined, op: 9, removes: { 'step-4-1~replaced': [[1, 1]] } };
+  await take('strokes', { strokes: [step[0], stroke('ws2~b', 1, once), stroke('ws3~c', 1, once)] });
+  assert.deepEqual(screens, []);
+  await take('stroke', step[1]);
+  assert.deepEqual(screens, ['a1 b1 c0']);
+});
+
+test('a reader holds a bounded number of strokes for a step that never ends', async () => {
+  const { take, step, screens } = await reader();
+  const removes = { 'step-4-0~replaced': [[1, 1]] };
+  const filler = Array.from({ length: 100_000 }, (_, i) =>
+    stroke('ws1~a', 5 + i, { data: undefined, op: 9 + i, removes }),
+  );
+  await take('strokes', { strokes: [step[0], ...filler.slice(0, -1)] });
+  assert.deepEqual(screens, []);
+  await take('stroke', filler.at(-1));
+  assert.deepEqual(screens, ['a1 b0 c0']);
+});
+
+test('a reader waits for a bounded number of one author’s steps', async () => {
+  const { editor, take } = await reader();
+  const part = (number, at) => {
+    const first = 10 + 2 * number;
+    const data = { $shape: `s${first + at}`, fields: {}, created: 2, step: [first, 2] };
+    return stroke(`ws${2 + at}~a`, number + 1 - at, { op: first + at, data });
+  };
+  const numbers = Array.from({ length: 129 }, (_, i) => i);
+  await take('strokes', { strokes: numbers.map((number) => part(number, 0)) });
+  assert.equal(editor.shapes.size, 3);
+  await take('strokes', { strokes: numbers.slice(1).map((number) => part(number, 1)) });
+  assert.equal(editor.shapes.size, 3 + 129 + 128);
+});
+
 test('a page whose copy has a part of a step does not wait for that part', async () => {
   const { stored, step } = await reader(false);
   const copy = { cursor: { 'ws1~a': 4 }, strokes: [...stored, step[0]] };

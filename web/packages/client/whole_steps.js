@@ -7,6 +7,10 @@ const AWAY_MS = 30_000; // its author has left presence, and may be changing her
 const SILENT_MS = 15_000; // her line or her page may be slow
 const SKIPPED_MS = 5_000; // she has sent later strokes, so a node has probably refused the missing ones
 
+// For each author. Otherwise a writer whose steps never end would take any amount of a reader's memory and time.
+const HELD_STROKES_MAX = 100_000;
+const OPEN_STEPS_MAX = 128; // twice the publishes that an outbox has on their way
+
 const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
 
 /**
@@ -154,9 +158,11 @@ export class WholeSteps {
       this.#open(stroke);
       const author = this.#waiting.get(client);
       (author?.held ?? ready).push(stroke);
-      if (author) author.op = Math.max(author.op, op);
-      for (const step of author?.steps.values() ?? []) {
-        const [, first, count] = WITHDRAWAL.exec(shapeIn(stroke.removes)) ?? [];
+      if (!author) continue;
+      author.op = Math.max(author.op, op);
+      if (author.steps.size > OPEN_STEPS_MAX) release(client, author.steps.values().next().value);
+      const [, first, count] = WITHDRAWAL.exec(shapeIn(stroke.removes)) ?? [];
+      for (const step of author.steps.values()) {
         if (Number(first) === step.first) {
           if (!step.withdrawals.has(op)) step.withdrawn += Number(count);
           step.withdrawals.add(op);
@@ -167,7 +173,7 @@ export class WholeSteps {
       }
     }
     for (const [client, author] of this.#waiting) {
-      const isShown = isOver?.(author);
+      const isShown = author.held.length > HELD_STROKES_MAX || isOver?.(author);
       for (const step of author.steps.values()) {
         const hereMs = author.op >= step.first + step.count - 1 ? SKIPPED_MS : SILENT_MS;
         const restMs = step.at + (this.#isAway(client) ? AWAY_MS : hereMs) - now;
