@@ -25,10 +25,10 @@ import manual_results
 import nats_server
 import run
 import summary
-from manual_parts import COUNTS, PARTS, Part
+from manual_parts import COUNTS, FULL_SPEED, PARTS, Part
 from manual_results import Results, Run, Setup
 from processes import raise_descriptor_limit
-from workloads import WORKLOADS
+from workloads import WORKLOADS, Workload
 
 ROOT = Path(__file__).resolve().parents[2]
 PACKAGED = ROOT / "build/package/inkmesh"
@@ -121,6 +121,17 @@ def results_for(setup: Setup, saved: Results, repeated: list[str]) -> Results:
     return Results(setup)
 
 
+def at_share_of_full_speed(workload: Workload, share: float, results: Results) -> Workload:
+    """Raises ValueError if the full speed is not known."""
+    deliveries_per_s = results.median(FULL_SPEED, "inkmesh", "deliveries_per_s")
+    if not deliveries_per_s:
+        raise ValueError(f"{workload.name} needs a valid run of {FULL_SPEED}")
+    options = list(workload.options)
+    people = int(options[options.index("--drawings") + 1]) * manual_pages.PEOPLE
+    options[options.index("--rate") + 1] = f"{share * deliveries_per_s / manual_pages.PEOPLE / people:.1f}"
+    return replace(workload, options=options)
+
+
 class Measurer:
     """Makes single runs of one program and its rivals."""
 
@@ -131,12 +142,14 @@ class Measurer:
                                    f"--against={','.join(run.KNOWN)}"])
         self._servers = {servers.name: servers for servers in run.contestants(self._options)}
 
-    def measure(self, part: Part, number: int, contestant: str) -> Run:
+    def measure(self, part: Part, number: int, contestant: str, earlier: Results) -> Run:
         """Also appends all that the run has reported to the log, and ends the line of the progress."""
         folder = self._out / "data" / f"{part.name}-{contestant}"
         units: dict[str, str] = {}
         if workload := next((each for each in WORKLOADS if each.name == part.name), None):
             workload = replace(workload, seconds=part.seconds or workload.seconds, warm=part.warm_s(contestant), against_disk=False)
+            if part.of_full_speed:
+                workload = at_share_of_full_speed(workload, part.of_full_speed, earlier)
             raw = run.one_run(self._servers[contestant], workload, self._options, folder)
             figures = {key: value for key in SAVED if (value := summary.value(raw["figures"], key))}
             print(run.note(workload, raw))
@@ -190,7 +203,7 @@ def _measure(options: argparse.Namespace, root: Path) -> None:
     for i, (part, number, name) in enumerate(turns):
         print(f"[{i + 1}/{len(turns)}, {_duration(time.monotonic() - began)} gone, {_duration(_expected_s(turns[i:]))} left] "
               f"{part.name} / {name}: ", end="", flush=True)
-        results.runs.append(measurer.measure(part, number, name))
+        results.runs.append(measurer.measure(part, number, name, results))
         manual_results.save(results, root)
         if [later for later, _, _ in turns[i + 1:i + 2]] != [part]:
             _write(results, root)

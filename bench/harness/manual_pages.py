@@ -8,7 +8,7 @@ from pathlib import Path
 
 import plots
 import report
-from manual_parts import COUNTS, FLUSHING, GOALS
+from manual_parts import COUNTS, FLUSHING, FULL_SPEED, GOALS
 from manual_results import Results, Run
 
 PAGES = (Path("README.md"), Path("docs/reference/performance.md"))
@@ -197,6 +197,16 @@ def _sizing(results: Results) -> str:
     return _table(results, ("people", "strokes a second"), columns, rows)
 
 
+def _full_speed(results: Results) -> str:
+    rate = Column("deliveries a second", "deliveries_per_s")
+    rivals = [name for name in FLUSHING if results.of(FULL_SPEED, name)]
+    text = _table(results, ("server",), (rate, CPU), _servers(FULL_SPEED, "inkmesh", *rivals, "nats"))
+    if not results.of("mesh-fast", "inkmesh"):
+        return text
+    return "\n\n".join((text, "The same people, drawing steadily at two thirds of inkmesh's full speed (`--only mesh-fast --against nats`):",
+                        _table(results, ("server",), (rate, CPU, MEDIAN, P99), _servers("mesh-fast", "inkmesh", "nats"))))
+
+
 def _documents(results: Results) -> str:
     rows = [Row((client, NAMES[name]), part, name)
             for client, part, rival in (("Hocuspocus", "documents-saved", "hocuspocus"), ("y-websocket", "documents", "y-websocket"))
@@ -227,9 +237,7 @@ BLOCKS: dict[str, Callable[[Results], str]] = {
         [*(Row((NAMES[name], "none"), "idle", name) for name in ("inkmesh", "bun")),
          *(Row((NAMES[name], "one"), "idle-open", name) for name in _READERS)]),
     "store": lambda results: _reported(results, "store_size", ("content", "size, relative to the data"), "used pages to data: "),
-    "full-speed": lambda results: _table(
-        results, ("server",), (Column("deliveries a second", "deliveries_per_s"), CPU),
-        _servers("mesh-closed", "inkmesh", *(name for name in FLUSHING if results.of("mesh-closed", name)), "nats")),
+    "full-speed": _full_speed,
     "ingest": lambda results: _table(
         results, ("server",), (Column("strokes acknowledged a second", "acks_per_s"),), _servers("ingest", "inkmesh")),
     "catch-up": lambda results: _table(
@@ -262,7 +270,7 @@ def goals_table(results: Results) -> str:
         found = (results.ratio(goal.part, goal.contestant, goal.against, goal.figure) if goal.against
                  else results.median(goal.part, goal.contestant, goal.figure))
         rounds = " and ".join(_rounds(results.of(goal.part, name)) for name in (goal.contestant, goal.against) if name)
-        verdict = "no result" if found is None else "met" if found <= goal.limit else "MISSED"
+        verdict = "no result" if found is None else "met" if goal.is_met(found) else "MISSED"
         rows.append([goal.part, goal.figure + (f", to {goal.against}" if goal.against else ""),
-                     "-" if found is None else f"{found:.3f}", f"{goal.limit:g}", rounds, verdict])
-    return _markdown(("part", "figure", "result", "at most", "rounds", "goal"), 2, rows)
+                     "-" if found is None else f"{found:.3f}", f"{'at least' if goal.is_minimum else 'at most'} {goal.limit:g}", rounds, verdict])
+    return _markdown(("part", "figure", "result", "limit", "rounds", "goal"), 2, rows)

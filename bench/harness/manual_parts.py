@@ -4,6 +4,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 COUNTS = "counts"
+FULL_SPEED = "mesh-closed"
 FLUSHING = ("ws-redis-flushed", "jetstream-flushed")  # the rivals that acknowledge only what is on a disk
 # The compilers of Node.js need a longer warm-up, and its servers take longer to start.
 NODE_SERVERS = ("ws-redis", "ws-redis-stream", "ws-redis-flushed", "socketio", "socketio-inkmesh", "y-websocket", "hocuspocus")
@@ -21,6 +22,7 @@ class Part:
     warm: float = 1  # seconds before the window
     other_s: float = 1  # an estimate of the rest of a run, for the time left
     arguments: tuple[str, ...] = ()  # for a workload of bench/goals
+    of_full_speed: float = 0  # the workload's rate is this share of what inkmesh has reached in FULL_SPEED; 0: it keeps its own
 
     def warm_s(self, contestant: str) -> float:
         return max(self.warm, NODE_WARM_S) if self.warm and contestant in NODE_SERVERS else self.warm
@@ -50,12 +52,13 @@ PARTS = (
     Part("mesh", {**_each(10, "inkmesh", "durable-floor"), **_each(4, "nats", *FLUSHING),
                   **_each(2, "jetstream", "ws-redis-stream", "inkmesh-encrypted")}),
     # At full speed, the log fills and causes a checkpoint long before 5 s are over.
-    Part("mesh-closed", _each(10, "inkmesh", "nats", *FLUSHING), seconds=5),
+    Part(FULL_SPEED, _each(10, "inkmesh", "nats", *FLUSHING), seconds=5),
+    # The log's segments grow during the warm-up.
+    Part("mesh-fast", _each(10, "inkmesh", "nats"), warm=5, of_full_speed=2 / 3),
     Part("mesh-50", _each(10, "socketio-inkmesh", "socketio")),
     Part("mesh-600", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),
     Part("mesh-800", {**_each(10, "inkmesh", "durable-floor"), "nats": 3}, seconds=12),
     Part("mesh-1000", _each(3, "inkmesh", "nats")),
-    # The log's segments grow during the warm-up.
     Part("mesh-1400", _each(3, "inkmesh", "durable-floor", "nats"), seconds=12, warm=5),
     Part("fifty_nodes", seconds=0, warm=0, other_s=150),
     Part("large_removal", seconds=0, warm=0, other_s=360),
@@ -73,21 +76,28 @@ PARTS = (
 
 @dataclass(frozen=True)
 class Goal:
-    """The median of a figure must be at most `limit`, or at most `limit` times that of the contestant `against`."""
+    """The limit for the median of a figure, or for its ratio to that of the contestant `against`."""
 
     part: str
     figure: str
     against: str | None
     limit: float
     contestant: str = "inkmesh"
+    is_minimum: bool = False
+
+    def is_met(self, found: float) -> bool:
+        return found >= self.limit if self.is_minimum else found <= self.limit
 
 
 GOALS = (
+    Goal(FULL_SPEED, "deliveries_per_s", "ws-redis-flushed", 2, is_minimum=True),
+    Goal(FULL_SPEED, "deliveries_per_s", "nats", 1, is_minimum=True),
+    *(Goal(part, "cpu_us_per_delivery", "durable-floor", 1.35) for part in ("mesh", "mesh-800")),
+    Goal("mesh", "latency_p99", "durable-floor", 1.5),
+    Goal("mesh-fast", "latency_p99", "nats", 1),
+    Goal("mesh", "written_to_data", None, 3.5),
     *(Goal(part, "cpu_us_per_delivery", "nats", 1) for part in ("mesh-100", "mesh", "mesh-600", "mesh-800", "mesh-1000")),
-    Goal("mesh-closed", "cpu_us_per_delivery", "nats", 1.2),
-    Goal("mesh", "cpu_us_per_delivery", "durable-floor", 1.5),
     Goal("mesh", "latency_p50", "durable-floor", 1.5),
-    Goal("mesh", "latency_p99", "durable-floor", 1.7),
     Goal("mesh-600", "latency_p99", "durable-floor", 2.5),
     Goal("mesh-800", "latency_p50", "durable-floor", 5),
     Goal("idle", "bytes_per_connection", None, 3_200),

@@ -79,10 +79,13 @@ class Pages(unittest.TestCase):
 
     def test_a_goal_is_judged_by_the_ratio_of_medians(self) -> None:
         runs = [*rounds('mesh-100', 'inkmesh', 100.4), *rounds('mesh-100', 'nats', 100),
-                *rounds('mesh-closed', 'inkmesh', 10, 11, 90), *rounds('mesh-closed', 'nats', 20, 10, 5)]
+                *rounds('mesh-closed', 'inkmesh', 10, 11, 90, figure='deliveries_per_s'),
+                *rounds('mesh-closed', 'nats', 20, 10, 5, figure='deliveries_per_s'),
+                *rounds('mesh-closed', 'ws-redis-flushed', 10, figure='deliveries_per_s')]
         text = manual_pages.goals_table(Results(SETUP, runs))
-        self.assertIn('| mesh-100 | cpu_us_per_delivery, to nats | 1.004 | 1 | 1 and 1 | MISSED |', text)
-        self.assertIn('| mesh-closed | cpu_us_per_delivery, to nats | 1.100 | 1.2 | 3 and 3 | met |', text)
+        self.assertIn('| mesh-100 | cpu_us_per_delivery, to nats | 1.004 | at most 1 | 1 and 1 | MISSED |', text)
+        self.assertIn('| mesh-closed | deliveries_per_s, to nats | 1.100 | at least 1 | 3 and 3 | met |', text)
+        self.assertIn('| mesh-closed | deliveries_per_s, to ws-redis-flushed | 1.100 | at least 2 | 3 and 1 | MISSED |', text)
 
     def test_only_the_text_between_markers_changes(self) -> None:
         page = 'before\n<!-- bench:setup -->\nold\n<!-- /bench -->\nafter\n'
@@ -107,6 +110,12 @@ class Sets(unittest.TestCase):
                     self.assertEqual([name for name in part.rounds if not workloads[part.name].takes(servers[name])], [])
                 else:
                     self.assertIn(part.name, [COUNTS, *(goal.name for goal in run.GOALS)])
+
+    def test_a_share_of_the_full_speed_becomes_a_rate_for_each_person(self) -> None:
+        workload = next(each for each in run.WORKLOADS if each.name == 'mesh-fast')
+        results = Results(SETUP, rounds('mesh-closed', 'inkmesh', 1, 162_000, 200_000, figure='deliveries_per_s'))
+        self.assertEqual(manual.at_share_of_full_speed(workload, 2 / 3, results).options, ['mesh', '--drawings', '300', '--rate', '40.0'])
+        self.assertRaises(ValueError, manual.at_share_of_full_speed, workload, 2 / 3, Results())
 
     def test_contestants_take_turns(self) -> None:
         self.assertEqual(Part('x', {'a': 3, 'b': 3, 'c': 1}).turns(), [(1, 'a'), (1, 'b'), (2, 'c'), (2, 'b'), (2, 'a'), (3, 'a'), (3, 'b')])
