@@ -2,7 +2,7 @@
 #include <string>
 
 #include "cli/common/usage_error.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 #include "cli/formats/scene.h"
 #include "target.h"
 

@@ -1,9 +1,10 @@
 // inkmesh export FOLDER CHANNEL: takes one drawing or document out of a backup, in the format that `inkmesh import` reads.
-#include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "access/file_strokes.h"
 #include "base/text.h"
@@ -12,7 +13,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/target.h"
 #include "cli/drawings/document.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "services/yjs/combine.h"
@@ -23,31 +24,42 @@
 namespace inkmesh::cli {
 namespace {
 
-Strokes stored_strokes(store::StoreFile& file, const Channel& channel) {
-  Strokes strokes;
-  file.read(channel, [&strokes](const StrokePtr& stroke) { strokes.push_back(stroke); });
-  return strokes;
-}
+/// What a backup has of a channel. `visit` gets each entry.
+struct StoredLog {
+  StoredLog(store::StoreFile& file, const Channel& channel, const std::function<void(const StrokePtr&)>& visit) {
+    file.read(channel, [&](const StrokePtr& stroke) {
+      is_empty = false;
+      has_lost = has_lost || core::is_lost(*stroke);
+      visit(stroke);
+    });
+  }
+
+  bool is_empty = true;
+  bool has_lost = false;
+};
 
 /// Leaves out what a node would withhold: strokes that are removed permanently, and duplicates of compacted strokes.
-std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
-  Drawing drawing;
-  RangeSet forgotten;
-  RangeSet::Entries ops;
-  for (const StrokePtr& stroke : strokes) {
-    drawing.take(slice_object(wire::encode_stroke(*stroke)).value());
-    if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
-    if (stroke->gap != nullptr)
-      ops.insert(ops.end(), stroke->gap->ops.entries().begin(), stroke->gap->ops.entries().end());
+class StoredDrawing {
+ public:
+  void take(const Stroke& stroke) {
+    drawing_.take(slice_object(wire::encode_stroke(stroke)).value());
+    if (stroke.removes != nullptr) core::add_forgotten(*stroke.removes, forgotten_);
+    if (stroke.gap != nullptr)
+      ops_.insert(ops_.end(), stroke.gap->ops.entries().begin(), stroke.gap->ops.entries().end());
   }
-  const RangeSet compacted(std::move(ops));
-  const auto is_withheld = [&](const DrawnStroke& stroke) {
-    return core::is_forgotten(forgotten, stroke.origin, stroke.seq) || compacted.has(stroke.client, stroke.op);
-  };
-  std::vector<DrawnStroke> painted = drawing.take_painted();
-  painted.erase(std::remove_if(painted.begin(), painted.end(), is_withheld), painted.end());
-  return painted;
-}
+
+  PaintedStrokes take_painted() {
+    const RangeSet compacted(std::exchange(ops_, {}));
+    return drawing_.take_painted(nullptr, [&](const DrawnStroke& stroke) {
+      return core::is_forgotten(forgotten_, stroke.origin, stroke.seq) || compacted.has(stroke.client, stroke.op);
+    });
+  }
+
+ private:
+  Drawing drawing_;
+  RangeSet forgotten_;
+  RangeSet::Entries ops_;
+};
 
 /// Without those that were removed, which the backup may still have.
 std::map<Op, StrokePtr> parts_of(store::StoreFile& file, const Channel& channel) {
@@ -65,16 +77,17 @@ std::map<Op, StrokePtr> parts_of(store::StoreFile& file, const Channel& channel)
 }
 
 /// Not every text that looks like the name of a file is one, so a missing file counts only if the last run `was_interrupted`.
-WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete, bool was_interrupted) {
-  WholeDrawing drawing{painted_strokes(strokes), {}, {}, is_complete};
+WholeDrawing drawing_in(store::StoreFile& file, const Channel& channel, PaintedStrokes strokes, bool is_complete,
+                        bool was_interrupted) {
+  WholeDrawing drawing;
+  drawing.strokes = std::move(strokes);
+  drawing.complete = is_complete;
   // An import recognizes its input by a hash. With the current time in it, a repeated restore would draw everything twice.
-  if (!drawing.strokes.empty()) drawing.time_s = static_cast<std::int64_t>(drawing.strokes.back().ts / 1'000'000);
-  for (const StrokePtr& stroke : strokes)
-    drawing.cursor.set(stroke->origin, stroke->seq);
+  drawing.time_s = static_cast<std::int64_t>(drawing.strokes.last_ts() / 1'000'000);
   for (const std::string& name : names_of_files(drawing.strokes)) {
-    const std::map<Op, StrokePtr> parts = parts_of(file, file_channel(strokes.front()->channel, name));
+    const std::map<Op, StrokePtr> parts = parts_of(file, file_channel(channel, name));
     if (auto content = access::file_of(parts)) {
-      drawing.files.push_back({name, std::move(content->type), std::move(content->bytes)});
+      drawing.files.add({name, std::move(content->type), std::move(content->bytes)});
     } else if (!parts.empty() || was_interrupted) {
       drawing.complete = false;
     }
@@ -103,28 +116,29 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   if (folder.file().is_deleted(arguments.channel))
     throw std::runtime_error(name +
                              " was deleted before the last run of this backup. Use an older generation of the folder");
-  const Strokes strokes =
-      stored_strokes(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel);
+  Strokes edits;
+  StoredDrawing stored;
+  const StoredLog log(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel,
+                      [&](const StrokePtr& stroke) { is_room ? edits.push_back(stroke) : stored.take(*stroke); });
   const TimeUs complete_us = folder.manifest().complete_us;
-  if (strokes.empty()) {
+  if (log.is_empty) {
     console.warn("the backup has nothing of " + name +
                  ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
     if (complete_us != 0 && folder.manifest().began_us == complete_us) return kUnused;
     console.warn("the last run of this backup was incomplete, so it may also have missed " + name);
     return kFailed;
   }
-  bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(),
-                                                      [](const StrokePtr& stroke) { return core::is_lost(*stroke); });
+  bool is_complete = complete_us != 0 && !log.has_lost;
   std::optional<DrawingFile> output;
   if (!arguments.output.empty()) output.emplace(arguments.output);
   std::string content;
   if (is_room) {
-    const std::string update = document_in(strokes);
+    const std::string update = document_in(edits);
     output ? output->save(update) : print_flushed(update);
     content = size_text(update.size());
   } else {
-    const WholeDrawing drawing =
-        drawing_in(folder.file(), strokes, is_complete, folder.manifest().began_us != complete_us);
+    const WholeDrawing drawing = drawing_in(folder.file(), arguments.channel, stored.take_painted(), is_complete,
+                                            folder.manifest().began_us != complete_us);
     if (drawing.strokes.empty())
       console.warn(name + " was cleared before the last run of this backup. An older generation may have its strokes");
     output ? output->save(arguments.channel, drawing) : write_drawing(stdout, arguments.channel, drawing);

@@ -19,6 +19,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/common/spool.h"
 #include "cli/common/usage_error.h"
 #include "inkmesh/node_state.h"
 #include "model/disk_loss_entry.h"
@@ -59,9 +60,7 @@ void remove_abandoned_copies(const std::string& parent) {
 class WorkingCopy {
  public:
   WorkingCopy(const std::string& folder, const ShowProgress& show) {
-    const char* const chosen = std::getenv("TMPDIR");
-    // /tmp may be in memory.
-    const std::string parent = chosen != nullptr && *chosen != 0 ? chosen : "/var/tmp";
+    const std::string parent = temporary_folder();
     const std::string remedy = ". Set TMPDIR to a writable folder with room for it";
     remove_abandoned_copies(parent);
     std::string name = parent + "/" + std::string(kCopyPrefix) + "XXXXXX";

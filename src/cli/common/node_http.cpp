@@ -30,6 +30,7 @@ Request request_for(const char* method, const std::string& target, milliseconds 
   request.timeout = timeout;
   request.bytes_per_s_min = size == HttpSize::large ? kLargeBytesPerSMin : 0;
   request.answer_mib_max = size == HttpSize::large ? kLargeBodyMiBMax : kSmallBodyMiBMax;
+  if (size == HttpSize::tiny) request.answer_mib_max = 1;
   return request;
 }
 

@@ -42,6 +42,7 @@ std::string refusal_of(const HttpAnswer& answer, const std::string& url, const s
                        const std::string& needs);
 
 enum class HttpSize {
+  tiny,   ///< as small, but with at most 1 MiB, for many requests at once
   small,  ///< the answer has at most 64 MiB, and the timeout is for the whole request
   large,  ///< the answer has at most 4 GiB, and the request may take any time while 4 kB/s are transferred
 };

@@ -1,6 +1,5 @@
 #include "cli/drawings/channel_io.h"
 
-#include <algorithm>
 #include <deque>
 #include <future>
 #include <random>
@@ -9,7 +8,6 @@
 #include <thread>
 #include <utility>
 
-#include "base/json_writer.h"
 #include "base/text.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
@@ -23,15 +21,13 @@ using std::chrono::milliseconds;
 
 /// How long a node may take to learn from the others which strokes it lacks.
 constexpr std::chrono::seconds kCompleteTimeout{10};
-constexpr std::chrono::seconds kExplainAfter{10};
 constexpr milliseconds kFileTimeout{30'000};
-/// A node needs 50 ms to be sure that the drawing has no such file, and a stroke can name a thousand.
+/// A node needs 50 ms to be sure that the drawing has no such file, and a stroke can name a thousand. Large files are read
+/// one at a time, to bound the memory.
 constexpr std::size_t kFilesAtOnce = 16;
 /// How long nodes that are busy are asked again for a file.
 constexpr milliseconds kBusyTimeout{30'000};
 constexpr milliseconds kBusyPause{200};
-/// After a slow acknowledgement, this much time is caught up.
-constexpr milliseconds kBurst{50};
 
 void require_not_stopped() {
   if (stop_asked()) throw std::runtime_error("stopped");
@@ -118,13 +114,13 @@ Received receive(ClusterConnection& connection, ChannelReader& reader, bool for_
   return Received::stopped;
 }
 
-WholeDrawing read_drawing(const ChannelSession& session) {
+WholeDrawing read_drawing(const ChannelSession& session, Drawing::Detail detail) {
   ClusterConnection connection(session.settings, session.report);
   ChannelReader reader(session.channel, {});
-  Drawing drawing;
+  Drawing drawing(detail);
   WholeDrawing whole;
   whole.complete = receive_all(connection, reader, [&](const ReaderNews& news) {
-    if (news.from_start) drawing = Drawing();
+    if (news.from_start) drawing = Drawing(detail);
     for (const JsonObject& stroke : news.strokes)
       drawing.take(stroke);
     session.progress(counted(drawing.size(), "stroke") + " read");
@@ -140,8 +136,8 @@ void read_files(const ChannelSession& session, WholeDrawing& drawing) {
   if (names.empty()) return;
   ClusterConnection connection(session.settings, session.report);
   connection.connect();
-  const auto get = [&](const NodeUrl& url, const std::string& name) {
-    return http_get(url, "/channels/" + session.channel + "/files/" + name, kFileTimeout, session.settings.token);
+  const auto get = [&](const NodeUrl& url, const std::string& name, HttpSize size) {
+    return http_get(url, "/channels/" + session.channel + "/files/" + name, kFileTimeout, session.settings.token, size);
   };
   std::deque<std::future<HttpAnswer>> first_answers;
   auto next = names.begin();
@@ -149,19 +145,19 @@ void read_files(const ChannelSession& session, WholeDrawing& drawing) {
   for (const std::string& name : names) {
     session.progress(std::to_string(done++) + " of " + counted(names.size(), "file") + " read");
     for (; next != names.end() && first_answers.size() < kFilesAtOnce; ++next)
-      first_answers.push_back(std::async(std::launch::async, get, connection.url(), *next));
+      first_answers.push_back(std::async(std::launch::async, get, connection.url(), *next, HttpSize::tiny));
     std::future<HttpAnswer> first = std::move(first_answers.front());
     first_answers.pop_front();
     HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
       try {
         if (first.valid()) return first.get();
-      } catch (const std::runtime_error&) {  // perhaps of a node that is lost
+      } catch (const std::runtime_error&) {  // the file is large, or the node may be lost
       }
-      return get(url, name);
+      return get(url, name, HttpSize::small);
     });
     if (answer.status == 404) continue;  // the text is not the name of a file
     if (answer.status == 200) {
-      drawing.files.push_back({name, std::move(answer.content_type), std::move(answer.body)});
+      drawing.files.add({name, std::move(answer.content_type), std::move(answer.body)});
     } else {
       session.report("the file " + name + " cannot be read: " + reason_of(answer));
       drawing.complete = false;
@@ -170,11 +166,11 @@ void read_files(const ChannelSession& session, WholeDrawing& drawing) {
   connection.close();
 }
 
-void store_files(const ChannelSession& session, const std::vector<DrawnFile>& files) {
+void store_files(const ChannelSession& session, const DrawnFiles& files) {
   if (files.empty()) return;
   ClusterConnection connection(session.settings, session.report);
   std::size_t done = 0;
-  for (const DrawnFile& file : files) {
+  files.for_each([&](const DrawnFile& file) {
     session.progress(std::to_string(done++) + " of " + counted(files.size(), "file") + " stored");
     const HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
       return http_post(url, "/channels/" + session.channel + "/files", file.type, file.bytes, kFileTimeout,
@@ -182,92 +178,16 @@ void store_files(const ChannelSession& session, const std::vector<DrawnFile>& fi
     });
     if (answer.status != 201)
       throw_refusal(answer.code(), "the file " + file.name + " is refused: " + reason_of(answer));
-  }
+  });
   connection.close();
 }
 
-OrderedPublisher::OrderedPublisher(const ChannelSession& session, double per_s_max)
-    : channel_(session.channel),
-      report_(session.report),
-      per_s_max_(per_s_max),
-      connection_(session.settings, report_) {}
-
-OrderedPublisher::~OrderedPublisher() {
-  connection_.close();
-}
-
-OrderedPublisher::Result OrderedPublisher::publish(Op op, std::string_view data, std::string_view removes) {
-  JsonWriter message;
-  message.begin_object().member("type", "publish").member("id", op).member("channel", channel_).member("op", op);
-  // An earlier run may have published it at another node.
-  message.member("retry", true);
-  if (!data.empty()) message.key("data").raw(data);
-  if (!removes.empty()) message.key("removes").raw(removes);
-  const std::string text = message.end_object().take();
-  bool may_be_stored = false;  // by this call
-  while (!stop_asked()) {
-    if (!connection_.is_open()) connect(!data.empty());
-    std::this_thread::sleep_until(next_at_);
-    const std::chrono::duration<double> interval(1 / connection_.publish_rate(per_s_max_));
-    next_at_ = std::max(next_at_ + std::chrono::duration_cast<Clock::duration>(interval), Clock::now() - kBurst);
-    connection_.send(text);
-    if (const auto result = wait_for_answer(op)) {
-      return *result == Result::known && may_be_stored ? Result::stored : *result;
-    }
-    may_be_stored = may_be_stored || !connection_.is_open();
-  }
-  return Result::stopped;
-}
-
-/// A stroke is painted over all strokes that its node has seen, so the node has to know the others first.
-void OrderedPublisher::connect(bool paints) {
-  connection_.connect();
-  if (!paints) return;
+void subscribe_on_top(ClusterConnection& connection, const ChannelSession& session) {
   ReaderStart start;
   start.kind = ReaderStart::Kind::live;
-  ChannelReader reader(channel_, start);
-  if (receive_all(connection_, reader, [](const ReaderNews& /*news*/) {})) return;
-  report_("this node may lack strokes, because other nodes are down: strokes may be painted below older ones");
-}
-
-/// Nothing: the message has to be sent again.
-std::optional<OrderedPublisher::Result> OrderedPublisher::wait_for_answer(Op op) {
-  auto explain_at = Clock::now() + kExplainAfter;
-  while (connection_.is_open()) {
-    if (stop_asked()) return Result::stopped;
-    if (Clock::now() >= explain_at) {
-      report_(
-          "no acknowledgement for 10 s: the stroke is not on enough disks yet. `inkmesh status` shows which nodes are "
-          "down");
-      explain_at = Clock::time_point::max();
-    }
-    const auto message = connection_.receive(milliseconds(100));
-    const auto answer = message ? slice_object(*message) : std::nullopt;
-    if (!answer) continue;
-    const std::string type = answer->text("type");
-    const auto id = answer->number("id");
-    if (type == "ack" && id == op)
-      return answer->flag("duplicate") || answer->flag("removed") ? Result::known : Result::stored;
-    if (type != "error") continue;
-    const std::string code = answer->text("code");
-    // An earlier run has published it, at another place of the drawing.
-    if (id == op && code == "op_reused") return Result::known;
-    const std::string reason = code + ": " + answer->text("message");
-    if (id != op || !is_passing(code, answer->text("problem"))) throw_refusal(code, reason);
-    pause(milliseconds(std::clamp<std::uint64_t>(answer->number("retry_ms").value_or(0), 50, 10'000)));
-    if (code == "unavailable") {
-      report_(reason + ". Trying another node");
-      connection_.close();
-    }
-    return std::nullopt;
-  }
-  return std::nullopt;
-}
-
-void OrderedPublisher::pause(milliseconds duration) const {
-  const auto end = Clock::now() + duration;
-  while (!stop_asked() && Clock::now() < end)
-    std::this_thread::sleep_for(std::min<Clock::duration>(milliseconds(100), end - Clock::now()));
+  ChannelReader reader(session.channel, start);
+  if (receive_all(connection, reader, [](const ReaderNews& /*news*/) {})) return;
+  session.report("this node may lack strokes, because other nodes are down: strokes may be painted below older ones");
 }
 
 }  // namespace inkmesh::cli

@@ -1,12 +1,8 @@
-// Reading a whole drawing, and publishing into one in order: for the commands that copy, clear and delete drawings.
+// Reading a whole drawing, and storing its files: for the commands that copy, clear and delete drawings.
 #pragma once
 
-#include <chrono>
 #include <functional>
-#include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "cli/common/commands.h"
 #include "cli/common/node_client.h"
@@ -49,7 +45,7 @@ Received receive(ClusterConnection& connection, ChannelReader& reader, bool for_
 
 /// Reads a drawing without its files. If no node can confirm within 10 s that no stroke is missing, the drawing is not complete.
 /// Throws std::runtime_error if the node refuses, and after Ctrl-C.
-WholeDrawing read_drawing(const ChannelSession& session);
+WholeDrawing read_drawing(const ChannelSession& session, Drawing::Detail detail = Drawing::Detail::with_json);
 
 /// Adds the files that the strokes name, such as images. If a file cannot be read, the drawing is not complete. Throws
 /// std::runtime_error if no node answers, and after Ctrl-C.
@@ -57,37 +53,10 @@ void read_files(const ChannelSession& session, WholeDrawing& drawing);
 
 /// Stores files in a drawing. Those that it has are not stored twice. Throws std::runtime_error if the node refuses one,
 /// and after Ctrl-C.
-void store_files(const ChannelSession& session, const std::vector<DrawnFile>& files);
+void store_files(const ChannelSession& session, const DrawnFiles& files);
 
-/// Publishes strokes one after the other. The next one is sent after the acknowledgement of the last one, so they are
-/// painted in this order, also when a node refuses one for some time or is lost.
-class OrderedPublisher {
- public:
-  /// `per_s_max`: strokes per second; 0: what the node accepts.
-  explicit OrderedPublisher(const ChannelSession& session, double per_s_max = 0);
-  ~OrderedPublisher();
-  OrderedPublisher(const OrderedPublisher&) = delete;
-  OrderedPublisher& operator=(const OrderedPublisher&) = delete;
-
-  enum class Result { stored, known, stopped };
-
-  /// Publishes a stroke with `data`, `removes` or both, as JSON, and waits for its acknowledgement. Known: this client has
-  /// used the op in an earlier run. Stopped: by Ctrl-C; the stroke may be stored or not. Throws std::runtime_error if the
-  /// node refuses it for good.
-  Result publish(Op op, std::string_view data, std::string_view removes = {});
-
- private:
-  using Clock = std::chrono::steady_clock;
-
-  void connect(bool paints);
-  std::optional<Result> wait_for_answer(Op op);
-  void pause(std::chrono::milliseconds duration) const;
-
-  Channel channel_;
-  Report report_;
-  double per_s_max_;
-  ClusterConnection connection_;
-  Clock::time_point next_at_;  ///< keeps the publishes below the node's limit
-};
+/// Subscribes to new strokes, and waits until the node knows all others, because a stroke is painted over those that its node has seen.
+/// Throws as read_drawing() does.
+void subscribe_on_top(ClusterConnection& connection, const ChannelSession& session);
 
 }  // namespace inkmesh::cli

@@ -1,6 +1,7 @@
 // inkmesh clear: removes everything that is on a drawing.
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "base/reserved_names.h"
 #include "base/text.h"
@@ -9,6 +10,7 @@
 #include "cli/common/terminal.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
+#include "cli/drawings/publisher.h"
 #include "cli/formats/drawing.h"
 
 namespace inkmesh::cli {
@@ -21,7 +23,7 @@ int run_clear(const ClearArguments& arguments) {
   ChannelSession session = session_of(arguments, console);
   session.settings.client = random_client("clear");
   if (!arguments.yes) require_terminal();
-  const WholeDrawing drawing = read_drawing(session);
+  const WholeDrawing drawing = read_drawing(session, Drawing::Detail::without_json);
   console.clear();
   if (!drawing.complete) {
     console.warn(
@@ -42,14 +44,15 @@ int run_clear(const ClearArguments& arguments) {
     console.warn("nothing was removed");
     return kFailed;
   }
-  OrderedPublisher publisher(session);
-  Op op = 0;
   // Gaps keep `removes` forever, so origins that an earlier clear has emptied are not named again.
-  for (const std::string& removes : removals_up_to(drawing.last_left)) {
-    if (publisher.publish(++op, {}, removes) == OrderedPublisher::Result::stopped) {
-      throw std::runtime_error("stopped. A part of the drawing may be removed: the same command removes the rest");
-    }
-  }
+  const std::vector<std::string> removals = removals_up_to(drawing.last_left);
+  Op op = 0;
+  const auto next = [&] {
+    const std::string& removes = removals[op];
+    return Change{++op, {}, removes};
+  };
+  if (!Publishing(session, Publisher::Mode::fresh).run({next, [&] { return op == removals.size(); }}))
+    throw std::runtime_error("stopped. A part of the drawing may be removed: the same command removes the rest");
   console.say("removed " + strokes + " from " + arguments.channel);
   return drawing.complete ? kOk : kFailed;
 }

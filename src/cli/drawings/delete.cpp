@@ -16,7 +16,7 @@
 #include "cli/common/terminal.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -58,7 +58,7 @@ int run_delete(const DeleteArguments& arguments) {
   std::optional<DrawingFile> file;
   if (!arguments.copy.empty()) file.emplace(arguments.copy);
   const auto read = [&] {
-    WholeDrawing drawing = read_drawing(session);
+    WholeDrawing drawing = read_drawing(session, file ? Drawing::Detail::with_json : Drawing::Detail::without_json);
     if (file) read_files(session, drawing);
     console.clear();
     if (file && !drawing.complete) {

@@ -21,7 +21,7 @@
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/refusal.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 #include "inkmesh/problem_codes.h"
 #include "services/yjs/combine.h"
 #include "services/yjs/compact.h"

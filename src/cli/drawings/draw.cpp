@@ -9,13 +9,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cmath>
 #include <cstring>
 #include <stdexcept>
 #include <utility>
 #include <vector>
 
-#include "base/json_writer.h"
 #include "base/text.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
@@ -27,8 +27,8 @@
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
 #include "cli/drawings/import.h"
-#include "cli/drawings/refusal.h"
-#include "cli/formats/drawing.h"
+#include "cli/drawings/publisher.h"
+#include "cli/formats/drawing_file.h"
 #include "cli/formats/json_file.h"
 #include "cli/formats/scene.h"
 
@@ -36,17 +36,9 @@ namespace inkmesh::cli {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
 
 /// One JSON value can be a whole drawing.
 constexpr std::size_t kValueBytesMax = std::size_t{64} << 20;
-/// After a pause, this many seconds of the rate can be sent at once.
-constexpr double kBurstS = 0.05;
-constexpr std::size_t kUnsentBytesMax = std::size_t{256} << 10;
-
-bool is_blank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
-}
 
 }  // namespace
 
@@ -160,76 +152,6 @@ void StrokeSource::refuse(const std::string& reason) const {
   throw UsageError(place() + ": " + reason);
 }
 
-/// True if a token is available.
-bool Publisher::refill(Clock::time_point now) {
-  if (now < hold_until_) return false;
-  const double passed_s = refilled_ ? std::chrono::duration<double>(now - *refilled_).count() : 0;
-  refilled_ = now;
-  tokens_ = std::min(tokens_ + passed_s * per_s_, std::max(1.0, per_s_ * kBurstS));
-  return tokens_ >= 1;
-}
-
-bool Publisher::has_room(Clock::time_point now) {
-  return pending_.size() < window_ && refill(now);
-}
-
-std::string Publisher::publish(std::string data) {
-  tokens_ -= 1;
-  const auto [at, is_new] = pending_.emplace(next_op_++, Pending{std::move(data), std::nullopt});
-  return message(at->first, at->second, false);
-}
-
-void Publisher::connection_lost(Clock::time_point now) {
-  for (auto& [op, pending] : pending_)
-    pending.repeat_at = now;
-}
-
-std::optional<std::string> Publisher::repeat(Clock::time_point now) {
-  const auto due = std::find_if(pending_.begin(), pending_.end(), [now](const auto& entry) {
-    return entry.second.repeat_at && *entry.second.repeat_at <= now;
-  });
-  if (due == pending_.end() || !refill(now)) return std::nullopt;
-  tokens_ -= 1;
-  ++counts_.resent;
-  due->second.repeat_at.reset();
-  return message(due->first, due->second, true);
-}
-
-void Publisher::take(std::string_view text, Clock::time_point now) {
-  const auto object = slice_object(text);
-  if (!object) throw std::runtime_error("the node sent a message that is not a JSON object");
-  const std::string type = object->text("type");
-  const auto id = object->number("id");
-  if (type == "ack" && id) {
-    if (pending_.erase(*id) == 0) return;
-    ++counts_.acked;
-    if (object->flag("duplicate")) ++counts_.duplicates;
-    const std::uint64_t copies = object->number("copies").value_or(0);
-    counts_.copies_min = counts_.copies_min == 0 ? copies : std::min(counts_.copies_min, copies);
-    return;
-  }
-  if (type != "error") return;
-  const std::string code = object->text("code");
-  const auto refused = id ? pending_.find(*id) : pending_.end();
-  if (refused != pending_.end() && is_passing(code, object->text("problem"))) {
-    const auto wait = milliseconds(std::clamp<std::uint64_t>(object->number("retry_ms").value_or(0), 50, 10'000));
-    refused->second.repeat_at = now + wait;
-    hold_until_ = std::max(hold_until_, now + wait);
-    return;
-  }
-  std::string reason = code + ": " + object->text("message");
-  if (code == "op_reused") reason += " (this --client has drawn here before: choose another name)";
-  throw std::runtime_error(id ? "stroke " + std::to_string(*id) + ": " + reason : reason);
-}
-
-std::string Publisher::message(Op op, const Pending& pending, bool retry) const {
-  JsonWriter json;
-  json.begin_object().member("type", "publish").member("id", op).member("channel", channel_).member("op", op);
-  if (retry) json.member("retry", true);
-  json.key("data").raw(pending.data);
-  return json.end_object().take();
-}
-
 namespace {
 
 double seconds_since(Clock::time_point begin) {
@@ -244,89 +166,46 @@ class DrawCommand {
         session_(session),
         console_(console),
         source_(arguments.file),
-        publisher_(session.channel),
-        connection_(session.settings, session.report) {}
+        publishing_(session, Publisher::Mode::fresh, arguments.rate) {}
 
   int run() {
     refuse_encrypted_board(arguments_.channel);
     warn_if_unused(session_.settings, session_.channel, session_.report);
-    connect();
-    begin_ = last_ack_ = Clock::now();
-    while (publisher_.outstanding() > 0 || (!source_.ended() && !stop_asked())) {
-      // After Ctrl-C the strokes on the way get some time for their acknowledgements.
-      if (!stop_asked()) give_up_at_ = Clock::now() + std::chrono::seconds(5);
-      if (Clock::now() >= give_up_at_) break;
-      if (!connection_.is_open()) connect();
-      const bool sent = send_due();
-      if (const auto message = connection_.receive(sent ? milliseconds(0) : milliseconds(5))) {
-        publisher_.take(*message, Clock::now());
-      }
-      watch_acknowledgements();
-      console_.show(source_.progress(), progress_text());
-    }
-    connection_.close();
+    begin_ = Clock::now();
+    const bool is_done = publishing_.run({[this] { return next(); }, [this] { return source_.ended(); }, nullptr,
+                                          [this] { console_.show(source_.progress(), progress_text()); }});
     console_.say(summary());
-    return publisher_.outstanding() == 0 && source_.ended() ? kOk : kFailed;
+    return is_done ? kOk : kFailed;
   }
 
  private:
-  void connect() {
-    connection_.connect();
-    publisher_.set_rate(connection_.publish_rate(arguments_.rate));
-    publisher_.connection_lost(Clock::now());
-  }
-
-  /// Sends what can be sent now. False if there was nothing.
-  bool send_due() {
-    bool sent = false;
-    while (connection_.unsent_bytes() < kUnsentBytesMax) {
-      const auto now = Clock::now();
-      auto message = publisher_.repeat(now);
-      if (!message) {
-        if (source_.ended() || stop_asked() || !publisher_.has_room(now)) break;
-        auto data = source_.next();
-        if (!data) break;
-        message = publisher_.publish(std::move(*data));
-      }
-      connection_.send(*message);
-      sent = true;
-    }
-    return sent;
-  }
-
-  /// Explains once why nothing happens.
-  void watch_acknowledgements() {
-    if (publisher_.counts().acked != acked_ || publisher_.outstanding() == 0) {
-      acked_ = publisher_.counts().acked;
-      last_ack_ = Clock::now();
-    } else if (!explained_ && Clock::now() - last_ack_ >= std::chrono::seconds(10)) {
-      explained_ = true;
-      console_.say("no acknowledgement for 10 s: " + counted(publisher_.outstanding(), "stroke") +
-                   " can be seen, but are not on enough disks yet. `inkmesh status` shows which nodes are down");
-    }
+  std::optional<Change> next() {
+    auto data = source_.next();
+    if (!data) return std::nullopt;
+    return Change{++last_op_, std::move(*data)};
   }
 
   std::string rate_text() const {
-    const double rate = static_cast<double>(publisher_.counts().acked) / seconds_since(begin_);
+    const double rate = static_cast<double>(publishing_.publisher().counts().acked) / seconds_since(begin_);
     return std::to_string(std::lround(rate)) + "/s";
   }
 
   std::string progress_text() const {
-    const Publisher::Counts& counts = publisher_.counts();
+    const Publisher::Counts& counts = publishing_.publisher().counts();
     return counted(counts.acked, "stroke") + " acknowledged, " + rate_text() + ", " +
-           std::to_string(publisher_.outstanding()) + " waiting";
+           std::to_string(publishing_.publisher().outstanding()) + " waiting";
   }
 
   std::string summary() const {
-    const Publisher::Counts& counts = publisher_.counts();
+    const Publisher::Counts& counts = publishing_.publisher().counts();
     std::string text = "drew " + counted(counts.acked, "stroke") + " in " + arguments_.channel + " as " +
                        session_.settings.client + ", " + rate_text();
     if (counts.copies_min > 0) text += ", each on at least " + counted(counts.copies_min, "disk");
     if (counts.duplicates > 0) text += ", " + std::to_string(counts.duplicates) + " were there already";
     if (counts.resent > 0) text += ", " + std::to_string(counts.resent) + " sent again";
-    if (connection_.reconnects() > 0) text += ", " + counted(connection_.reconnects(), "reconnect");
-    if (publisher_.outstanding() > 0) {
-      text += "; " + counted(publisher_.outstanding(), "stroke") + " without an acknowledgement";
+    if (publishing_.reconnects() > 0) text += ", " + counted(publishing_.reconnects(), "reconnect");
+    if (publishing_.publisher().outstanding() > 0) {
+      text += "; " + counted(publishing_.publisher().outstanding(), "stroke") + " without an acknowledgement";
     }
     return text;
   }
@@ -335,13 +214,9 @@ class DrawCommand {
   const ChannelSession& session_;
   Console& console_;
   StrokeSource source_;
-  Publisher publisher_;
-  ClusterConnection connection_;
+  Publishing publishing_;
   Clock::time_point begin_;
-  Clock::time_point give_up_at_;
-  std::uint64_t acked_ = 0;
-  Clock::time_point last_ack_;
-  bool explained_ = false;
+  Op last_op_ = 0;
 };
 
 }  // namespace

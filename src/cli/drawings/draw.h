@@ -1,11 +1,8 @@
-// The parts of `inkmesh draw`: strokes from a file, and their publication at the rate that the node accepts.
+// The input of `inkmesh draw`.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -14,7 +11,6 @@
 
 #include "base/descriptor.h"
 #include "base/unicode_text.h"
-#include "inkmesh/types.h"
 
 namespace inkmesh::cli {
 
@@ -66,70 +62,6 @@ class StrokeSource {
   std::deque<std::string> ready_;
   bool input_ended_ = false;
   bool at_end_ = false;
-};
-
-/// Numbers strokes, remembers them until they are acknowledged, and repeats them when necessary. The node stores each
-/// once, however often it is sent. The caller transports the messages and brings the time.
-class Publisher {
- public:
-  using Clock = std::chrono::steady_clock;
-
-  struct Counts {
-    std::uint64_t acked = 0;
-    std::uint64_t duplicates = 0;  ///< of the acked: the cluster had them already
-    std::uint64_t resent = 0;
-    std::uint64_t copies_min = 0;  ///< the fewest copies that an acknowledgement named; 0: none yet
-  };
-
-  /// At most `window` strokes wait for their acknowledgement.
-  explicit Publisher(Channel channel, std::size_t window = 256) : channel_(std::move(channel)), window_(window) {}
-
-  /// In strokes per second.
-  void set_rate(double per_s) {
-    per_s_ = per_s;
-  }
-
-  /// True if window and rate allow a new stroke now.
-  bool has_room(Clock::time_point now);
-
-  /// The message for a new stroke. Only after has_room().
-  std::string publish(std::string data);
-
-  /// Marks all strokes without an acknowledgement to be sent again.
-  void connection_lost(Clock::time_point now);
-
-  /// The message of a stroke that has to be sent again now.
-  std::optional<std::string> repeat(Clock::time_point now);
-
-  /// Takes a message of the node. Throws std::runtime_error if a stroke is refused for good.
-  void take(std::string_view message, Clock::time_point now);
-
-  /// Strokes without an acknowledgement.
-  std::size_t outstanding() const {
-    return pending_.size();
-  }
-  const Counts& counts() const {
-    return counts_;
-  }
-
- private:
-  struct Pending {
-    std::string data;
-    std::optional<Clock::time_point> repeat_at;  ///< nothing while an answer is expected
-  };
-
-  std::string message(Op op, const Pending& pending, bool retry) const;
-  bool refill(Clock::time_point now);
-
-  Channel channel_;
-  std::size_t window_;
-  Op next_op_ = 1;
-  double per_s_ = 0;
-  double tokens_ = 1;
-  std::optional<Clock::time_point> refilled_;
-  std::map<Op, Pending> pending_;
-  Clock::time_point hold_until_;  ///< the node asked for a pause until then
-  Counts counts_;
 };
 
 }  // namespace inkmesh::cli

@@ -9,7 +9,7 @@
 #include "cli/common/terminal.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 
 namespace inkmesh::cli {
 

@@ -1,6 +1,10 @@
 // Imports of Excalidraw's drawings: the board shows them as if somebody had drawn them.
 #include <array>
+#include <deque>
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "cli/common/channel_name.h"
@@ -14,7 +18,6 @@ namespace inkmesh::cli {
 namespace {
 
 using Kind = BoardChange::Kind;
-using Result = OrderedPublisher::Result;
 
 /// What makes a file the same one after its drawing has changed: its name. Browsers add a number when they save it again, as
 /// in `plan (1).excalidraw`.
@@ -54,6 +57,53 @@ class Summary {
   std::array<std::size_t, 5> counts_{};
 };
 
+/// Hands out the changes, and counts what becomes of them. Their order does not matter, because each element has an index.
+class PlannedChanges {
+ public:
+  /// `changes` must outlive this.
+  explicit PlannedChanges(const std::vector<BoardChange>& changes) {
+    for (const BoardChange& change : changes)
+      unsent_.emplace_back(change.op, &change);
+  }
+
+  bool ended() const {
+    return unsent_.empty();
+  }
+
+  Change next() {
+    const auto [op, change] = unsent_.front();
+    unsent_.pop_front();
+    sent_.emplace(op, change);
+    return {op, change->data, change->removes};
+  }
+
+  void take(const Publisher::Answer& answer) {
+    const BoardChange& change = *sent_.extract(answer.op).mapped();
+    if (answer.is_known && change.again != 0 && answer.op != change.again) {
+      unsent_.emplace_front(change.again, &change);
+      return;
+    }
+    ++done;
+    if (answer.is_known) {
+      ++kept;
+      if (change.kind == Kind::added) ++erased;
+    } else {
+      summary.count(change.kind);
+      if (change.stand_in) ++stand_ins;
+    }
+  }
+
+  Summary summary;
+  std::size_t done = 0;
+  std::size_t kept = 0;    ///< an earlier import has published them
+  std::size_t erased = 0;  ///< of those: elements that the board no longer has
+  std::size_t stand_ins = 0;
+
+ private:
+  std::deque<std::pair<Op, const BoardChange*>> unsent_;
+  std::multimap<Op, const BoardChange*> sent_;
+};
+
 }  // namespace
 
 int import_scene(const DrawArguments& arguments, const std::string& text, const std::string& name) {
@@ -61,7 +111,9 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
   Console console("import", arguments.quiet);
   ChannelSession session = session_of(arguments, console);
   const Scene scene = read_scene(text, name);
-  session.settings.client = importer(arguments.client, arguments.channel, identity_of(arguments.file));
+  ImporterName author(arguments.channel);
+  author.add(identity_of(arguments.file));
+  session.settings.client = author.finish(arguments.client);
   const WholeDrawing board = read_drawing(session);
   if (!board.complete) {
     console.warn(
@@ -69,39 +121,28 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
         "problem");
   }
   if (board.cursor.empty()) warn_if_no_board(session.channel, session.report);
-  const BoardChanges planned = changes_for(scene, board, session.settings.client);
+  const BoardChanges planned = changes_for(scene, board.strokes.loaded(), session.settings.client);
   store_files(session, planned.files);
-  OrderedPublisher publisher(session, arguments.rate);
-  Summary summary;
-  std::size_t kept = 0;
-  std::size_t erased = 0;
-  std::size_t stand_ins = 0;
-  publish_all(console, planned.changes.size(), "change",
-              " are on the board. The same command continues, and adds nothing twice", [&](std::size_t index) {
-                const BoardChange& change = planned.changes[index];
-                Result result = publisher.publish(change.op, change.data, change.removes);
-                if (result == Result::known && change.again != 0) {
-                  result = publisher.publish(change.again, change.data, change.removes);
-                }
-                if (result == Result::stored) summary.count(change.kind);
-                if (result == Result::stored && change.stand_in) ++stand_ins;
-                if (result == Result::known) ++kept;
-                if (result == Result::known && change.kind == Kind::added) ++erased;
-                return result;
-              });
-  if (!scene.elements.empty() && erased + planned.gone == scene.elements.size()) throw nothing_drawn(name);
-  const std::string changes = summary.text();
+  PlannedChanges source(planned.changes);
+  Publishing publishing(session, Publisher::Mode::resumable, arguments.rate);
+  publish_all(publishing,
+              {[&] { return source.next(); }, [&] { return source.ended(); },
+               [&](const Publisher::Answer& answer) { source.take(answer); }},
+              console, source.done, planned.changes.size(), "change",
+              " are on the board. The same command continues, and adds nothing twice");
+  if (!scene.elements.empty() && source.erased + planned.gone == scene.elements.size()) throw nothing_drawn(name);
+  const std::string changes = source.summary.text();
   console.say((changes.empty() ? "nothing is new" : changes) + " on " + arguments.channel + ", from " + name);
-  if (stand_ins > 0) {
-    console.say("the board shows a dashed box in place of " + counted(stand_ins, "element") +
+  if (source.stand_ins > 0) {
+    console.say("the board shows a dashed box in place of " + counted(source.stand_ins, "element") +
                 " whose type it does not support or whose content is damaged. Exports keep the original data");
   }
   if (scene.empty > 0) {
     console.say("left out " + counted(scene.empty, "empty element") + ", such as a text without letters");
   }
-  if (kept > 0) {
+  if (source.kept > 0) {
     console.say(
-        counted(kept, "change") +
+        counted(source.kept, "change") +
         " had been imported before, and people have changed the board since: their changes stay. To import the whole "
         "file again, use another --client");
   }

@@ -71,9 +71,9 @@ bool is_newer(const SceneElement& a, const SceneElement& b) {
   return a.version != b.version ? a.version > b.version : a.nonce < b.nonce;
 }
 
-Board read_board(const WholeDrawing& drawing, const ClientName& author) {
+Board read_board(const std::vector<DrawnStroke>& strokes, const ClientName& author) {
   Board board;
-  for (const DrawnStroke& stroke : drawing.strokes) {
+  for (const DrawnStroke& stroke : strokes) {
     const auto entry = slice_object(stroke.json);
     const auto data = entry ? slice_object(entry->raw("data")) : std::nullopt;
     if (!data) continue;
@@ -97,7 +97,7 @@ Board read_board(const WholeDrawing& drawing, const ClientName& author) {
 
 class Comparison {
  public:
-  Comparison(const Scene& scene, const WholeDrawing& board, const ClientName& author)
+  Comparison(const Scene& scene, const std::vector<DrawnStroke>& board, const ClientName& author)
       : scene_(scene), board_(read_board(board, author)) {}
 
   BoardChanges run() {
@@ -140,7 +140,7 @@ class Comparison {
   void compare(const SceneFile& file) {
     const auto known = board_.images.find(file.id);
     if (known != board_.images.end() && known->second == file.file.name) return;
-    found_.files.push_back(file.file);
+    found_.files.add(file.file);
     JsonWriter json;
     json.begin_object().key("f").begin_object().member("id", file.id).member("hash", file.file.name);
     const std::string data = json.end_object().end_object().take();
@@ -193,7 +193,7 @@ class Comparison {
 
 }  // namespace
 
-BoardChanges changes_for(const Scene& scene, const WholeDrawing& board, const ClientName& author) {
+BoardChanges changes_for(const Scene& scene, const std::vector<DrawnStroke>& board, const ClientName& author) {
   return Comparison(scene, board, author).run();
 }
 

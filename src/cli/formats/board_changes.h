@@ -26,7 +26,7 @@ struct BoardChange {
 };
 
 struct BoardChanges {
-  std::vector<DrawnFile> files;  ///< to be stored before the changes are published
+  DrawnFiles files;  ///< to be stored before the changes are published
   std::vector<BoardChange> changes;
   std::size_t gone = 0;  ///< elements of the file that are left out, because they were removed from the board for good
 };
@@ -36,6 +36,6 @@ struct BoardChanges {
 /// An element that looks as on the board is left alone. Others become as the file has them, and new ones come above those that
 /// are there. An element that an earlier import of the file has added, that nobody has changed since, and that the file does not
 /// have any more, is removed.
-BoardChanges changes_for(const Scene& scene, const WholeDrawing& board, const ClientName& author);
+BoardChanges changes_for(const Scene& scene, const std::vector<DrawnStroke>& board, const ClientName& author);
 
 }  // namespace inkmesh::cli

@@ -1,25 +1,15 @@
 #include "cli/formats/drawing.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <optional>
-#include <set>
 #include <stdexcept>
-#include <tuple>
+#include <utility>
 
-#include "access/encoding.h"
-#include "base/clock.h"
 #include "base/json_scanner.h"
 #include "base/json_writer.h"
 #include "base/reserved_names.h"
 #include "base/text.h"
-#include "cli/common/terminal.h"
-#include "cli/common/usage_error.h"
-#include "cli/formats/json_file.h"
-#include "cli/formats/scene.h"
+#include "base/varint.h"
 #include "config/config_values.h"
 #include "model/removal_marks.h"
 #include "services/shapes/shape_format.h"
@@ -27,7 +17,6 @@
 namespace inkmesh::cli {
 namespace {
 
-constexpr std::uint64_t kVersion = 1;
 /// The largest `removes` that nodes accept.
 constexpr std::size_t kRemovesBytes = std::size_t{48} << 10;
 
@@ -35,46 +24,119 @@ constexpr std::size_t kRemovesBytes = std::size_t{48} << 10;
   throw std::runtime_error("the node sent a history that this release cannot read: " + what);
 }
 
-/// Part of a value for a message.
-std::string shown(std::string_view value) {
+/// What decides whether and where a stroke is painted. It passes through four sorts, while the stroke's text stays in its place.
+struct Candidate {
+  DrawnStroke stroke;       ///< without `json`
+  std::string shape;        ///< the name `NAME~replaced` that the versions of its shape share
+  bool has_fields = false;  ///< it is a version of a shape with fields, which counts also while it is hidden
+  bool is_removed = false;
+  Seq range_end = 0;  ///< not 0: this is no stroke, but says that the strokes from `seq` to this one are removed
+  std::uint64_t text_position = 0;
+  std::size_t text_bytes = 0;
+
+  std::string to_bytes() const {
+    std::string bytes;
+    for (const std::string* const text : {&stroke.origin, &stroke.client, &shape}) {
+      put_varint(bytes, text->size());
+      bytes += *text;
+    }
+    for (const std::uint64_t number : {stroke.seq, stroke.ts, stroke.op, range_end, text_position, text_bytes})
+      put_varint(bytes, number);
+    for (const bool flag : {has_fields, is_removed})
+      put_varint(bytes, flag ? 1 : 0);
+    return bytes;
+  }
+
+  static Candidate from(std::string_view bytes) {
+    Candidate one;
+    for (std::string* const text : {&one.stroke.origin, &one.stroke.client, &one.shape}) {
+      const std::size_t size = take_own_varint(bytes);
+      *text = bytes.substr(0, size);
+      bytes.remove_prefix(size);
+    }
+    for (std::uint64_t* const number :
+         {&one.stroke.seq, &one.stroke.ts, &one.stroke.op, &one.range_end, &one.text_position, &one.text_bytes})
+      *number = take_own_varint(bytes);
+    for (bool* const flag : {&one.has_fields, &one.is_removed})
+      *flag = take_own_varint(bytes) != 0;
+    return one;
+  }
+};
+
+void add_to_key(std::string& key, std::string_view text) {
+  key.append(text).push_back('\0');
+}
+
+void add_to_key(std::string& key, std::uint64_t number) {
+  for (int shift = 56; shift >= 0; shift -= 8)
+    key.push_back(static_cast<char>(number >> static_cast<unsigned>(shift)));
+}
+
+/// Adds a candidate that is sorted by these texts and numbers, and then in the order of painting.
+template <typename... Parts>
+void sort_by(Sorter& sorter, const Candidate& one, const Parts&... parts) {
+  std::string key;
+  (add_to_key(key, parts), ...);
+  add_to_key(key, one.stroke.ts);
+  add_to_key(key, one.stroke.origin);
+  add_to_key(key, one.stroke.seq);
+  sorter.add(std::move(key), one.to_bytes());
+}
+
+/// Puts a range before the stroke with which it begins.
+void sort_by_number(Sorter& sorter, const Candidate& one) {
+  sort_by(sorter, one, one.stroke.origin, one.stroke.seq, one.range_end == 0);
+}
+
+/// Returns the strokes by client and op, removed copies first.
+Sorter mark_removed(Sorter by_number, Cursor* last_left) {
+  Sorter by_op;
+  Origin origin;
+  Seq removed_upto = 0;
+  by_number.drain([&](std::string_view bytes) {
+    Candidate one = Candidate::from(bytes);
+    if (std::exchange(origin, one.stroke.origin) != one.stroke.origin) removed_upto = 0;
+    removed_upto = std::max(removed_upto, one.range_end);
+    if (one.range_end != 0) return;
+    one.is_removed = one.stroke.seq <= removed_upto;
+    if (!one.is_removed && last_left != nullptr) last_left->set(origin, one.stroke.seq);
+    sort_by(by_op, one, one.stroke.client, one.stroke.op, !one.is_removed);
+  });
+  return by_op;
+}
+
+/// Keeps the first copy of each op, unless a removed stroke takes its duplicates with it. Returns the strokes by shape.
+Sorter drop_duplicates(Sorter by_op) {
+  Sorter by_shape;
+  std::optional<std::pair<ClientName, Op>> previous;
+  by_op.drain([&](std::string_view bytes) {
+    const Candidate one = Candidate::from(bytes);
+    const std::pair op(one.stroke.client, one.stroke.op);
+    if (std::exchange(previous, op) != op && !one.is_removed) sort_by(by_shape, one, one.shape);
+  });
+  return by_shape;
+}
+
+/// Returns the strokes in the order of painting.
+Sorter drop_replaced(Sorter by_shape) {
+  Sorter painted;
+  std::optional<Candidate> previous;
+  by_shape.drain([&](std::string_view bytes) {
+    Candidate one = Candidate::from(bytes);
+    if (previous && (previous->shape != one.shape || previous->has_fields)) sort_by(painted, *previous);
+    previous = std::move(one);
+  });
+  if (previous) sort_by(painted, *previous);
+  return painted;
+}
+
+}  // namespace
+
+std::string excerpt_of(std::string_view value) {
   constexpr std::size_t kShownMax = 40;
   if (value.empty()) return "nothing";
   return std::string(value.substr(0, kShownMax)) + (value.size() > kShownMax ? "…" : "");
 }
-
-/// Checks the line that describes the file, and returns it.
-JsonObject read_first_line(std::string_view line, const std::string& place, Mistakes& mistakes) {
-  const auto object = slice_object(line);
-  if (!object || object->text("format") != kDrawingFormat) {
-    mistakes.add(place, "format: expected \"" + std::string(kDrawingFormat) +
-                            "\", as `inkmesh export` writes it, found " + shown(object ? object->raw("format") : line) +
-                            ". `inkmesh draw` draws other files");
-    mistakes.throw_if_any();
-  }
-  if (object->number("version") != kVersion) {
-    mistakes.add(place, "version: expected " + std::to_string(kVersion) + ", found " + shown(object->raw("version")) +
-                            ". Another release of inkmesh has written this file");
-    mistakes.throw_if_any();
-  }
-  return *object;
-}
-
-/// Checks the line of an image or another file of the drawing.
-DrawnFile read_file(const JsonObject& line, const std::string& place, Mistakes& mistakes) {
-  DrawnFile file{line.text("file"), line.text("type"), {}};
-  const bool is_base64 = access::append_decoded(file.bytes, line.text("base64"));
-  if (!is_base64 || file.bytes.empty()) {
-    mistakes.add(place, "base64: expected the bytes of a file, found " + shown(line.raw("base64")));
-  } else if (const std::string name = access::sha256(file.bytes); file.name != name) {
-    mistakes.add(place, "file: expected " + name + ", the SHA-256 of the bytes, found " + shown(file.name));
-  }
-  if (!valid_file_type(file.type)) {
-    mistakes.add(place, "type: expected up to 100 characters such as image/png, found " + shown(line.raw("type")));
-  }
-  return file;
-}
-
-}  // namespace
 
 std::string data_mistake(std::string_view data) {
   if (data.empty()) return "expected the data of a stroke, found nothing";
@@ -88,69 +150,99 @@ std::string data_mistake(std::string_view data) {
   return {};
 }
 
-void Drawing::take(const JsonObject& entry) {
-  std::string shape;
-  if (const std::string_view removes = entry.raw("removes"); !removes.empty()) {
-    const auto origins = slice_object(removes);
-    if (!origins) refuse_entry("`removes` is not an object");
-    for (const auto& [origin, raw] : origins->members()) {
-      if (is_replacement_mark(origin)) shape = origin;
-      const auto ranges = slice_array(raw);
-      if (!ranges) refuse_entry("`removes` has no ranges for " + origin);
-      for (const std::string_view range : *ranges) {
-        const auto ends = slice_array(range).value_or(std::vector<std::string_view>{});
-        const auto first = ends.size() == 2 ? config::parse_whole(ends[0]) : std::nullopt;
-        const auto last = ends.size() == 2 ? config::parse_whole(ends[1]) : std::nullopt;
-        if (!first || !last || *first > *last) refuse_entry("`removes` has the range " + shown(range));
-        removed_.push_back({origin, *first, *last});
-      }
-    }
+void PaintedStrokes::for_each(const std::function<void(const DrawnStroke&)>& visit) const {
+  for (Spool::Reader reader(order_); const auto bytes = reader.next();) {
+    Candidate one = Candidate::from(*bytes);
+    if (one.text_bytes > 0) one.stroke.json = texts_.at(one.text_position, one.text_bytes);
+    visit(one.stroke);
   }
-  // A gap has no data.
-  if (entry.raw("data").empty()) return;
-  DrawnStroke stroke{entry.text("origin"), entry.number("seq").value_or(0), entry.number("ts").value_or(0),
-                     entry.text("client"), entry.number("op").value_or(0),  {}};
-  if (stroke.origin.empty() || stroke.seq == 0) refuse_entry("a stroke has no origin or no seq");
-  JsonWriter json;
-  json.begin_object();
-  for (const auto& [name, raw] : entry.members()) {
-    // A message with a single stroke has these two as well.
-    if (name != "type" && name != "channel") json.key(name).raw(raw);
-  }
-  stroke.shape = shape.empty() ? core::implicit_shape(stroke.client, stroke.op) : std::move(shape);
-  stroke.has_fields = shapes::parse_version(entry.raw("data")).has_value();
-  stroke.json = on_one_line(json.end_object().take());
-  strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }
 
-std::vector<DrawnStroke> Drawing::take_painted(Cursor* last_left) {
-  // A removed stroke takes its duplicates with it.
-  std::set<std::pair<ClientName, Op>> known;
-  for (const Range& range : removed_) {
-    const auto end = strokes_.upper_bound({range.origin, range.last});
-    for (auto it = strokes_.lower_bound({range.origin, range.first}); it != end; it = strokes_.erase(it))
-      known.emplace(it->second.client, it->second.op);
-  }
+std::vector<DrawnStroke> PaintedStrokes::loaded() const {
   std::vector<DrawnStroke> strokes;
-  strokes.reserve(strokes_.size());
-  for (auto& [place, stroke] : strokes_) {
-    if (last_left != nullptr) last_left->set(stroke.origin, stroke.seq);
-    strokes.push_back(std::move(stroke));
-  }
-  *this = Drawing();
-  std::sort(strokes.begin(), strokes.end(), [](const DrawnStroke& a, const DrawnStroke& b) {
-    return std::tie(a.ts, a.origin, a.seq) < std::tie(b.ts, b.origin, b.seq);
-  });
-  const auto is_duplicate = [&known](const DrawnStroke& stroke) {
-    return !known.emplace(stroke.client, stroke.op).second;
-  };
-  strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_duplicate), strokes.end());
-  std::set<std::string> shapes;
-  const auto is_replaced = [&shapes](const DrawnStroke& stroke) {
-    return !shapes.insert(stroke.shape).second && !stroke.has_fields;
-  };
-  strokes.erase(strokes.begin(), std::remove_if(strokes.rbegin(), strokes.rend(), is_replaced).base());
+  for_each([&strokes](const DrawnStroke& stroke) { strokes.push_back(stroke); });
   return strokes;
+}
+
+std::string Drawing::take_removes(std::string_view removes) {
+  std::string shape;
+  const auto origins = slice_object(removes);
+  if (!origins) refuse_entry("`removes` is not an object");
+  for (const auto& [origin, raw] : origins->members()) {
+    if (is_replacement_mark(origin)) shape = origin;
+    const auto ranges = slice_array(raw);
+    if (!ranges) refuse_entry("`removes` has no ranges for " + origin);
+    for (const std::string_view range : *ranges) {
+      const auto ends = slice_array(range).value_or(std::vector<std::string_view>{});
+      const auto first = ends.size() == 2 ? config::parse_whole(ends[0]) : std::nullopt;
+      const auto last = ends.size() == 2 ? config::parse_whole(ends[1]) : std::nullopt;
+      if (!first || !last || *first > *last) refuse_entry("`removes` has the range " + excerpt_of(range));
+      if (*last == 0 || is_replacement_mark(origin)) continue;
+      Candidate removed;
+      removed.stroke.origin = origin;
+      removed.stroke.seq = *first;
+      removed.range_end = *last;
+      sort_by_number(by_number_, removed);
+    }
+  }
+  return shape;
+}
+
+void Drawing::take(const JsonObject& entry) {
+  Candidate one;
+  if (const std::string_view removes = entry.raw("removes"); !removes.empty()) one.shape = take_removes(removes);
+  // A gap has no data.
+  if (entry.raw("data").empty()) return;
+  one.stroke = {entry.text("origin"), entry.number("seq").value_or(0), entry.number("ts").value_or(0),
+                entry.text("client"), entry.number("op").value_or(0),  {}};
+  if (one.stroke.origin.empty() || one.stroke.seq == 0) refuse_entry("a stroke has no origin or no seq");
+  if (one.shape.empty()) one.shape = core::implicit_shape(one.stroke.client, one.stroke.op);
+  one.has_fields = shapes::parse_version(entry.raw("data")).has_value();
+  if (detail_ == Detail::with_json) {
+    JsonWriter json;
+    json.begin_object();
+    for (const auto& [name, raw] : entry.members()) {
+      // A message with a single stroke has these two as well.
+      if (name != "type" && name != "channel") json.key(name).raw(raw);
+    }
+    const std::string text = on_one_line(json.end_object().take());
+    one.text_position = texts_.end();
+    one.text_bytes = text.size();
+    texts_.add(text);
+  }
+  sort_by_number(by_number_, one);
+  ++size_;
+}
+
+PaintedStrokes Drawing::take_painted(Cursor* last_left, const std::function<bool(const DrawnStroke&)>& is_withheld) {
+  Drawing taken = std::exchange(*this, Drawing(detail_));
+  PaintedStrokes painted;
+  painted.texts_ = std::move(taken.texts_);
+  Sorter in_order = drop_replaced(drop_duplicates(mark_removed(std::move(taken.by_number_), last_left)));
+  in_order.drain([&](std::string_view bytes) {
+    const DrawnStroke stroke = Candidate::from(bytes).stroke;
+    if (is_withheld && is_withheld(stroke)) return;
+    painted.order_.add(bytes);
+    painted.last_ts_ = stroke.ts;
+    ++painted.size_;
+  });
+  return painted;
+}
+
+void DrawnFiles::add(const DrawnFile& file) {
+  for (const std::string* const part : {&file.name, &file.type, &file.bytes})
+    parts_.add(*part);
+  ++size_;
+}
+
+void DrawnFiles::for_each(const std::function<void(const DrawnFile&)>& visit) const {
+  Spool::Reader reader(parts_);
+  for (std::size_t i = 0; i < size_; ++i) {
+    DrawnFile file;
+    for (std::string* const part : {&file.name, &file.type, &file.bytes})
+      *part = reader.next().value();
+    visit(file);
+  }
 }
 
 std::vector<std::string> removals_up_to(const Cursor& cursor) {
@@ -186,123 +278,16 @@ std::string content_of(const WholeDrawing& drawing) {
   return drawing.files.empty() ? strokes : strokes + " and " + counted(drawing.files.size(), "file");
 }
 
-std::set<std::string> names_of_files(const std::vector<DrawnStroke>& strokes) {
+std::set<std::string> names_of_files(const PaintedStrokes& strokes) {
   std::set<std::string> names;
-  for (const DrawnStroke& stroke : strokes) {
+  strokes.for_each([&names](const DrawnStroke& stroke) {
     const std::string_view json = stroke.json;
     for (std::size_t quote = json.find('"'); quote != std::string_view::npos; quote = json.find('"', quote + 1)) {
       const std::string_view text = json.substr(quote + 1, json.find('"', quote + 1) - quote - 1);
       if (valid_file_name(text)) names.emplace(text);
     }
-  }
+  });
   return names;
-}
-
-void write_drawing(std::FILE* out, const Channel& channel, const WholeDrawing& drawing) {
-  JsonWriter about;
-  about.begin_object().member("format", kDrawingFormat).member("version", kVersion).member("channel", channel);
-  about.member("time", config::format_time(drawing.time_s != 0 ? drawing.time_s : wall_s()));
-  about.member("strokes", drawing.strokes.size()).member("files", drawing.files.size());
-  about.member("complete", drawing.complete).end_object();
-  const auto write_line = [out](const std::string& line) {
-    std::fwrite(line.data(), 1, line.size(), out);
-    std::fputc('\n', out);
-  };
-  write_line(about.take());
-  for (const DrawnFile& file : drawing.files) {
-    std::string bytes;
-    access::append_base64(bytes, file.bytes);
-    write_line(JsonWriter()
-                   .begin_object()
-                   .member("file", file.name)
-                   .member("type", file.type)
-                   .member("base64", bytes)
-                   .end_object()
-                   .take());
-  }
-  for (const DrawnStroke& stroke : drawing.strokes)
-    write_line(stroke.json);
-  if (std::fflush(out) != 0 || std::ferror(out) != 0) {
-    if (out == stdout) refuse_output();
-    throw std::runtime_error(std::string("the drawing cannot be written: ") + std::strerror(errno));
-  }
-}
-
-DrawingFile::DrawingFile(std::string path) : path_(std::move(path)), file_(std::fopen(path_.c_str(), "wxe")) {
-  if (file_ != nullptr) return;
-  throw UsageError(
-      path_ + ": " +
-      (errno == EEXIST ? "the file exists already. Choose another name, or remove it" : std::strerror(errno)));
-}
-
-DrawingFile::~DrawingFile() {
-  std::fclose(file_);
-  if (!saved_) ::unlink(path_.c_str());
-}
-
-void DrawingFile::save(const Channel& channel, const WholeDrawing& drawing) {
-  write_drawing(file_, channel, drawing);
-  finish();
-}
-
-void DrawingFile::save(std::string_view bytes) {
-  std::fwrite(bytes.data(), 1, bytes.size(), file_);
-  finish();
-}
-
-void DrawingFile::finish() {
-  if (std::fflush(file_) != 0 || std::ferror(file_) != 0 || ::fsync(::fileno(file_)) != 0)
-    throw std::runtime_error(path_ + ": " + std::strerror(errno));
-  saved_ = true;
-}
-
-DrawingContent read_drawing_file(std::string_view text, const std::string& name) {
-  const std::string_view whole = text;
-  Mistakes mistakes;
-  std::optional<std::uint64_t> expected;
-  DrawingContent content;
-  std::vector<std::string_view>& strokes = content.strokes;
-  std::size_t number = 0;
-  bool has_begun = false;
-  while (!text.empty() || !has_begun) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const std::string place = name + ":" + std::to_string(++number);
-    const bool is_blank = line.find_first_not_of(" \t\r") == std::string_view::npos;
-    if (is_blank && !text.empty()) continue;
-    if (!has_begun) {
-      // The file may be a damaged drawing of Excalidraw, with its error in any line.
-      if (!is_blank && (!json_mistake(line).empty() || is_scene(line))) require_json(whole, name);
-      refuse_library(whole, name);
-      const JsonObject about = read_first_line(line, place, mistakes);
-      expected = about.number("strokes");
-      content.complete = about.raw("complete") != "false";
-      has_begun = true;
-      continue;
-    }
-    if (is_blank) continue;
-    const auto stroke = slice_object(line);
-    if (stroke && !stroke->raw("file").empty()) {
-      content.files.push_back(read_file(*stroke, place, mistakes));
-      continue;
-    }
-    strokes.push_back(stroke ? stroke->raw("data") : std::string_view{});
-    if (!stroke) {
-      const std::string mistake = json_mistake(line);
-      mistakes.add(place, "expected a JSON object, found " + (mistake.empty() ? shown(line) : "no JSON: " + mistake));
-    } else if (const std::string mistake = data_mistake(strokes.back()); !mistake.empty()) {
-      mistakes.add(place, "data: " + mistake);
-    }
-  }
-  mistakes.throw_if_any();
-  if (expected && *expected != strokes.size()) {
-    mistakes.add(name + ":1", "strokes: expected " + counted(*expected, "stroke") + ", found " +
-                                  std::to_string(strokes.size()) +
-                                  ": a part of the file is missing. Without this field any number is accepted");
-  }
-  mistakes.throw_if_any();
-  return content;
 }
 
 }  // namespace inkmesh::cli

@@ -36,7 +36,7 @@ class Board {
   /// Publishes what nodes do not know yet, as `inkmesh import` does.
   std::vector<Kind> import(const Scene& scene) {
     std::vector<Kind> stored;
-    for (const BoardChange& change : changes_for(scene, drawing_, kImporter).changes) {
+    for (const BoardChange& change : changes_for(scene, strokes_, kImporter).changes) {
       Op op = change.op;
       if (known(op)) op = change.again;
       if (op == 0 || known(op)) continue;
@@ -48,20 +48,19 @@ class Board {
   }
 
   void publish(const ClientName& client, Op op, const std::string& data, const std::string& removes = {}) {
-    auto& strokes = drawing_.strokes;
     const auto is_removed = [&](const DrawnStroke& stroke) {
       const std::string seq = std::to_string(stroke.seq);
       return removes.find("[" + seq + "," + seq + "]") != std::string::npos;
     };
-    strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_removed), strokes.end());
-    strokes.push_back({"ws1~5k2m9x1q", ++seq_, seq_, client, op, "{\"data\":" + data + "}"});
+    strokes_.erase(std::remove_if(strokes_.begin(), strokes_.end(), is_removed), strokes_.end());
+    strokes_.push_back({"ws1~5k2m9x1q", ++seq_, seq_, client, op, "{\"data\":" + data + "}"});
   }
 
   /// Replaces what the board has of an element.
   void change(const std::string& element) {
     const std::string id = element.substr(0, element.find(','));
     std::string removes;
-    for (const DrawnStroke& stroke : drawing_.strokes) {
+    for (const DrawnStroke& stroke : strokes_) {
       const std::string seq = std::to_string(stroke.seq);
       if (stroke.json.find(id) != std::string::npos) removes += "[" + seq + "," + seq + "]";
     }
@@ -70,7 +69,7 @@ class Board {
 
   std::vector<std::string> data() const {
     std::vector<std::string> all;
-    for (const DrawnStroke& stroke : drawing_.strokes)
+    for (const DrawnStroke& stroke : strokes_)
       all.push_back(stroke.json);
     return all;
   }
@@ -80,7 +79,7 @@ class Board {
     return std::find(known_.begin(), known_.end(), op) != known_.end();
   }
 
-  WholeDrawing drawing_;
+  std::vector<DrawnStroke> strokes_;
   std::vector<Op> known_;
   Seq seq_ = 0;
 };

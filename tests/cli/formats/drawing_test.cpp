@@ -4,13 +4,19 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <map>
+#include <random>
+#include <set>
 #include <stdexcept>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "cli/common/usage_error.h"
+#include "cli/formats/drawing_file.h"
 
 namespace inkmesh::cli::drawing_test {
 namespace {
@@ -39,7 +45,8 @@ TEST(Drawing, AnEntryKeepsItsBytesOnOneLine) {
       drawing_of(
           {"{\"type\":\"stroke\",\"channel\":\"c\",\"origin\":\"a~1\",\"seq\":1,\"ts\":1,\"client\":\"ann\",\"op\":1,"
            "\"data\":[1.50,\n2],\"user\":\"u\"}"})
-          .take_painted();
+          .take_painted()
+          .loaded();
   ASSERT_EQ(strokes.size(), 1U);
   EXPECT_EQ(strokes[0].json, R"({"origin":"a~1","seq":1,"ts":1,"client":"ann","op":1,"data":[1.50, 2],"user":"u"})");
 }
@@ -50,6 +57,84 @@ TEST(Drawing, RefusesRemovalsThatItCannotRead) {
     Drawing drawing;
     EXPECT_THROW(drawing.take(*slice_object(entry)), std::runtime_error) << removes;
   }
+}
+
+struct Entry {
+  std::tuple<TimeUs, Origin, Seq> place;
+  Op op = 0;
+  unsigned shape = 0;
+  bool has_fields = false;
+  std::tuple<Origin, Seq, Seq> removes;
+
+  std::string json() const {
+    const auto& [ts, origin, seq] = place;
+    const auto& [named, first, last] = removes;
+    return R"({"origin":")" + origin + R"(","seq":)" + std::to_string(seq) + R"(,"ts":)" + std::to_string(ts) +
+           R"(,"client":"ann","op":)" + std::to_string(op) + R"(,"data":)" +
+           (has_fields ? R"({"$shape":"s","fields":{}})" : "1") + R"(,"removes":{")" + named + "\":[[" +
+           std::to_string(first) + "," + std::to_string(last) + "]],\"" + std::to_string(shape) +
+           "-1~replaced\":[[1,1]]}}";
+  }
+};
+
+/// By the rules of the protocol, all in memory.
+std::vector<std::string> painted_of(std::vector<Entry> entries) {
+  std::sort(entries.begin(), entries.end(), [](const Entry& a, const Entry& b) { return a.place < b.place; });
+  std::set<std::pair<Origin, Seq>> removed;
+  for (const Entry& entry : entries) {
+    for (auto [origin, seq, last] = entry.removes; seq <= last; ++seq)
+      removed.emplace(origin, seq);
+  }
+  std::set<Op> used;
+  for (const Entry& entry : entries) {
+    if (removed.count({std::get<1>(entry.place), std::get<2>(entry.place)}) > 0) used.insert(entry.op);
+  }
+  std::vector<const Entry*> shown;
+  std::map<unsigned, const Entry*> newest;
+  for (const Entry& entry : entries) {
+    if (used.insert(entry.op).second) newest[entry.shape] = shown.emplace_back(&entry);
+  }
+  std::vector<std::string> painted;
+  for (const Entry* const entry : shown) {
+    if (entry->has_fields || newest[entry->shape] == entry) painted.push_back(entry->json());
+  }
+  return painted;
+}
+
+TEST(Drawing, PaintsRandomHistoriesOfAnySizeByTheRules) {
+  std::mt19937 random(3);
+  const std::vector<Origin> origins = {"a~1", "a~10", "b~1"};
+  for (const unsigned count : {1U, 3U, 10U, 10U, 30U, 30U, 300U, 30'000U}) {
+    const auto below = [&random](unsigned end) { return static_cast<unsigned>(random() % end); };
+    std::vector<Entry> entries;
+    for (Seq i = 0; i < count; ++i) {
+      const Seq first = 1 + below(2 * count);
+      entries.push_back({{below(count), origins[i % 3], 1 + i / 3},
+                         1 + below(2 * count),
+                         below(count),
+                         below(4) == 0,
+                         {origins[below(3)], first, first + below(3)}});
+    }
+    std::shuffle(entries.begin(), entries.end(), random);
+    Drawing drawing;
+    for (const Entry& entry : entries)
+      drawing.take(slice_object(entry.json()).value());
+    std::vector<std::string> painted;
+    drawing.take_painted().for_each([&](const DrawnStroke& drawn) { painted.push_back(drawn.json); });
+    ASSERT_EQ(painted, painted_of(entries)) << count;
+  }
+}
+
+TEST(FilesOfADrawing, AreThoseThatTheStrokesName) {
+  const std::string image(64, 'a');
+  const std::string other(64, 'b');
+  const auto entry = [](const std::string& seq, const std::string& data) {
+    return R"({"origin":"a~1","seq":)" + seq + R"(,"client":"ann","op":)" + seq + R"(,"data":)" + data + "}";
+  };
+  Drawing drawing = drawing_of({entry("1", R"({"f":{"id":"7","hash":")" + image + "\"}}"),
+                                entry("2", "[\"" + other + "\",\"" + image + "\"]"),
+                                entry("3", "\"not " + std::string(64, 'c') + "\"")});
+  EXPECT_THAT(names_of_files(drawing.take_painted()), ElementsAre(image, other));
 }
 
 TEST(Removals, NameEverythingUpToACursorInParts) {
@@ -72,6 +157,14 @@ TEST(Removals, NameEverythingUpToACursorInParts) {
 
 const std::string kNameOfTest = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 const std::string kLineOfTest = R"({"file":")" + kNameOfTest + R"(","type":"text/plain","base64":"dGVzdA=="})";
+
+std::vector<std::string> strokes_in(const DrawingContent& content) {
+  std::vector<std::string> strokes;
+  for (Spool::Reader reader(content.strokes); const auto data = reader.next();)
+    strokes.emplace_back(*data);
+  EXPECT_EQ(strokes.size(), content.stroke_count);
+  return strokes;
+}
 
 class DrawingFileTest : public ::testing::Test {
  protected:
@@ -96,7 +189,7 @@ class DrawingFileTest : public ::testing::Test {
 TEST_F(DrawingFileTest, ASavedDrawingCanBeRead) {
   WholeDrawing drawing;
   drawing.strokes = drawing_of({stroke(1), stroke(2)}).take_painted();
-  drawing.files = {{kNameOfTest, "text/plain", "test"}};
+  drawing.files.add({kNameOfTest, "text/plain", "test"});
   drawing.complete = true;
   DrawingFile(path_).save("drawing_demo", drawing);
   const std::string written = text();
@@ -104,10 +197,12 @@ TEST_F(DrawingFileTest, ASavedDrawingCanBeRead) {
   EXPECT_THAT(written, HasSubstr("Z\",\"strokes\":2,\"files\":1,\"complete\":true}\n" + kLineOfTest + "\n" + stroke(1) +
                                  "\n" + stroke(2) + "\n"));
   const DrawingContent content = read_drawing_file(written, "f");
-  EXPECT_THAT(content.strokes, ElementsAre("1", "2"));
+  EXPECT_THAT(strokes_in(content), ElementsAre("1", "2"));
   ASSERT_EQ(content.files.size(), 1U);
-  EXPECT_EQ(content.files[0].type, "text/plain");
-  EXPECT_EQ(content.files[0].bytes, "test");
+  content.files.for_each([](const DrawnFile& file) {
+    EXPECT_EQ(file.type, "text/plain");
+    EXPECT_EQ(file.bytes, "test");
+  });
 }
 
 TEST_F(DrawingFileTest, AFileThatExistsIsKept) {
@@ -133,9 +228,28 @@ std::string refusal_of(const std::string& text) {
 const std::string kFirstLine = "{\"format\":\"inkmesh drawing\",\"version\":1}\n";
 
 TEST(ReadDrawingFile, AcceptsBlankLinesAndAMissingLineEnd) {
-  EXPECT_THAT(read_drawing_file(kFirstLine + "{\"data\":[1.50]}\r\n\n{\"seq\":7,\"data\":null}", "f").strokes,
+  EXPECT_THAT(strokes_in(read_drawing_file(kFirstLine + "{\"data\":[1.50]}\r\n\n{\"seq\":7,\"data\":null}", "f")),
               ElementsAre("[1.50]", "null"));
-  EXPECT_TRUE(read_drawing_file(kFirstLine, "f").strokes.empty());
+  EXPECT_TRUE(strokes_in(read_drawing_file(kFirstLine, "f")).empty());
+}
+
+TEST(DrawingReader, TakesPartsThatEndAnywhere) {
+  const std::string text = "\n" + kFirstLine + kLineOfTest + "\r\n{\"data\":\"会\"}\n\n{\"data\":2}";
+  for (std::size_t cut = 0; cut <= text.size(); ++cut) {
+    DrawingReader reader("f");
+    reader.take(text.substr(0, cut));
+    reader.take(text.substr(cut));
+    const DrawingContent content = reader.finish();
+    EXPECT_THAT(strokes_in(content), ElementsAre("\"会\"", "2"));
+    EXPECT_EQ(content.files.size(), 1U);
+  }
+}
+
+TEST(DrawingReader, RefusesALineWithoutAnEnd) {
+  DrawingReader reader("f");
+  reader.take(kFirstLine);
+  EXPECT_THAT([&] { reader.take(std::string((64U << 20U) + 1, ' ')); },
+              ::testing::ThrowsMessage<UsageError>(HasSubstr("f:2: expected a line of at most 64 MiB")));
 }
 
 TEST(ReadDrawingFile, NamesLineFieldAndWhatWasExpected) {

@@ -8,7 +8,7 @@
 
 #include "access/encoding.h"
 #include "cli/common/usage_error.h"
-#include "cli/formats/drawing.h"
+#include "cli/formats/drawing_file.h"
 #include "cli/formats/scene.h"
 
 namespace inkmesh::cli::json_file_test {

@@ -45,7 +45,7 @@ TEST(SharedCases, WhatADrawingPaints) {
     for (const JsonObject& entry : objects_in(one.raw("entries")))
       drawing.take(entry);
     std::vector<std::string> places;
-    for (const DrawnStroke& drawn : drawing.take_painted())
+    for (const DrawnStroke& drawn : drawing.take_painted().loaded())
       places.push_back(drawn.origin + ":" + std::to_string(drawn.seq));
     EXPECT_EQ(places, one.texts("painted")) << one.text("name");
   }
@@ -81,10 +81,10 @@ TEST(SharedCases, ThePointsThatALineKeeps) {
 TEST(SharedCases, WhatAnImportPublishes) {
   for (const JsonObject& one : objects_in(section("imports"))) {
     const std::vector<std::string_view> stored = slice_array(one.raw("board")).value();
-    WholeDrawing board;
+    std::vector<DrawnStroke> board;
     for (const std::string_view data : stored) {
-      const Seq seq = board.strokes.size() + 1;
-      board.strokes.push_back({"a~1", seq, seq, "ann", seq, R"({"data":)" + std::string(data) + "}"});
+      const Seq seq = board.size() + 1;
+      board.push_back({"a~1", seq, seq, "ann", seq, R"({"data":)" + std::string(data) + "}"});
     }
     std::string published;
     for (const BoardChange& change : changes_for(read_scene(one.raw("file"), "plan"), board, "import").changes) {

@@ -64,7 +64,7 @@ class FileGate extends Splitter {
 }
 
 before(async () => {
-  cluster = await Cluster.start({ settings: { limits: { publish_per_s: 100_000 } } });
+  cluster = await Cluster.start({ settings: { limits: { publish_per_s: 100_000 }, size_limits: '[{channels: "limited_*", size: 64KiB}]' } });
 });
 after(() => cluster?.stop());
 
@@ -186,6 +186,32 @@ describe('export and import', () => {
     assert.match(importing.stderr, /lost the connection to ws3/);
     await cluster.ready();
     assert.deepEqual(await numbers(channel), Array.from({ length: count }, (_, i) => i));
+  });
+
+  it('an import stores nothing behind a stroke that is refused', async () => {
+    const strokes = Array.from({ length: 200 }, (_, n) => ({ data: { n, text: 'x'.repeat(n === 100 ? 60_000 : 0) } }));
+    const lines = [{ format: 'inkmesh drawing', version: 1 }, ...strokes].map((line) => `${JSON.stringify(line)}\n`);
+    await writeFile(fileOf('limited'), lines);
+    const { code, stderr } = await tool('import', cluster.nodes[0].http, 'limited_import', fileOf('limited'));
+    assert.equal(code, 1);
+    assert.match(stderr, /the drawing is full/);
+    await until('the accepted strokes are stored', async () => (await numbers('limited_import')).length >= 100);
+    assert.deepEqual(await numbers('limited_import'), strokes.slice(0, 100).map(({ data }) => data.n));
+  });
+
+  it('a drawing that outgrows the buffers is copied through a pipe', async () => {
+    const [from, to] = [freshChannel(), freshChannel()];
+    const [node] = cluster.nodes;
+    const image = randomBytes(1_500_000);
+    const { file } = await (await fetch(`${node.http}/channels/${from}/files`, { method: 'POST', body: image })).json();
+    const strokes = Array.from({ length: 300 }, (_, n) => ({ n, file, text: '会'.repeat(2_000) }));
+    await writeFile(fileOf(from), strokes.map((data) => `${JSON.stringify(data)}\n`));
+    assert.equal((await tool('draw', node.http, from, fileOf(from))).code, 0);
+    const copied = await run('sh', ['-c', '"$0" export "$1" "$2" | "$0" import "$1" "$3"', inkmesh, node.http, from, to]);
+    assert.equal(copied.code, 0, copied.stderr);
+    assert.match(copied.stderr, /added 300 strokes and 1 file/);
+    assert.deepEqual(await numbers(to), await numbers(from));
+    assert.ok(image.equals(Buffer.from(await (await fetch(`${node.http}/channels/${to}/files/${file}`)).arrayBuffer())));
   });
 
   it('a file with a mistake is refused with file, line and field before anything is drawn', async () => {
