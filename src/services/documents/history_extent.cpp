@@ -14,11 +14,19 @@ void HistoryExtent::add(const Stroke& entry) {
   if (entry.ts <= at_ && !entry.data.empty()) stored_.add(entry.origin, {entry.seq, entry.seq});
 }
 
-std::optional<TimeUs> HistoryExtent::since() const {
-  TimeUs since = expired_ts_;
+TimeUs HistoryExtent::forgotten_ts() const {
+  TimeUs forgotten = expired_ts_;
   for (const auto& [ts, removes] : removals_) {
     // An erasure may have arrived after its strokes were read.
-    if (ts > since && (core::removes_for_good(*removes) || !(removes->without(missing_) == *removes))) since = ts;
+    if (ts > forgotten && core::removes_for_good(*removes)) forgotten = ts;
+  }
+  return forgotten;
+}
+
+std::optional<TimeUs> HistoryExtent::since() const {
+  TimeUs since = forgotten_ts();
+  for (const auto& [ts, removes] : removals_) {
+    if (ts > since && !(removes->without(missing_) == *removes)) since = ts;
   }
   return since == 0 ? std::nullopt : std::optional(since);
 }

@@ -26,10 +26,17 @@ class HistoryExtent {
 
   /// The earliest time at which the document is known. Nothing: all times.
   std::optional<TimeUs> since() const;
+  /// True if its gaps hide only times that have expired or were erased, so that no other node can add a version by filling them.
+  bool has_only_forgotten_gaps() const {
+    return !missing_.empty() && since().value_or(0) == forgotten_ts();
+  }
   /// The strokes of the document at the time `at`.
   RangeSet live_strokes() const;
 
  private:
+  /// The time before which the history has expired or was erased.
+  TimeUs forgotten_ts() const;
+
   const TimeUs horizon_;
   const TimeUs at_;
   TimeUs expired_ts_ = 0;  ///< of the last stroke before the horizon

@@ -27,21 +27,57 @@ void write_version(JsonWriter& json, const Version& version) {
   json.member("added", version.added).member("deleted", version.deleted).end_object();
 }
 
-class VersionListing final : public HistoryTask {
+/// A task that first reads the whole history.
+class HistoryReading : public HistoryTask {
  public:
-  VersionListing(const HistorySubject& subject, TimeUs before)
-      : channel_(document_channel(subject.drawing)), extent_(subject.horizon), versions_(before, {}) {}
+  /// `at`: see HistoryExtent.
+  HistoryReading(const HistorySubject& subject, TimeUs at)
+      : channel_(document_channel(subject.drawing)), extent_(subject.horizon, at) {}
 
   Step start() override {
     return page_after(channel_, {});
   }
-  Step on_page(const HistoryPage& page) override {
+
+ protected:
+  /// Returns the request for the next page. Nothing: this page is the last one, and tells whether the history is complete.
+  std::optional<Step> survey(const HistoryPage& page) {
     for (const StrokePtr& entry : page.strokes) {
       extent_.add(*entry);
-      versions_.add(*entry);
+      heads_.raise(entry->origin, entry->seq);
     }
     if (page.more) return page_after(channel_, page.cursor);
-    const std::optional<TimeUs> since = extent_.since();
+    // While a home is down, any gap makes a read incomplete. A new read behind the gaps tells whether something else is missing.
+    if (page.complete || !extent_.has_only_forgotten_gaps() || std::exchange(has_skipped_gaps_, true))
+      return std::nullopt;
+    return page_after(channel_, heads_);
+  }
+  const Channel& channel() const {
+    return channel_;
+  }
+  const HistoryExtent& extent() const {
+    return extent_;
+  }
+  /// The last entries that were read.
+  Cursor& heads() {
+    return heads_;
+  }
+
+ private:
+  const Channel channel_;
+  HistoryExtent extent_;
+  Cursor heads_;
+  bool has_skipped_gaps_ = false;
+};
+
+class VersionListing final : public HistoryReading {
+ public:
+  VersionListing(const HistorySubject& subject, TimeUs before) : HistoryReading(subject, 0), versions_(before, {}) {}
+
+  Step on_page(const HistoryPage& page) override {
+    for (const StrokePtr& entry : page.strokes)
+      versions_.add(*entry);
+    if (std::optional<Step> next = survey(page)) return std::move(*next);
+    const std::optional<TimeUs> since = extent().since();
     const VersionList::Page found = versions_.finish(since.value_or(0));
     JsonWriter json;
     json.begin_object();
@@ -55,42 +91,26 @@ class VersionListing final : public HistoryTask {
   }
 
  private:
-  const Channel channel_;
-  HistoryExtent extent_;
   VersionList versions_;
 };
 
 /// The first pass finds out which strokes the document had, and the second one reads only those. One pass would have to keep each edit
 /// until it meets the merge that replaces it, which may be at the end of another origin.
-class PastDocument final : public HistoryTask {
+class PastDocument final : public HistoryReading {
  public:
   PastDocument(const HistorySubject& subject, TimeUs at)
-      : channel_(document_channel(subject.drawing)),
-        at_(at),
-        bytes_max_(subject.bytes_max),
-        extent_(subject.horizon, at),
-        content_(subject.bytes_max) {}
+      : HistoryReading(subject, at), at_(at), bytes_max_(subject.bytes_max), content_(subject.bytes_max) {}
 
-  Step start() override {
-    return page_after(channel_, {});
-  }
   Step on_page(const HistoryPage& page) override {
-    return wanted_ ? collect(page) : survey(page);
-  }
-
- private:
-  Step survey(const HistoryPage& page) {
-    for (const StrokePtr& entry : page.strokes) {
-      extent_.add(*entry);
-      heads_.raise(entry->origin, entry->seq);
-    }
-    if (page.more) return page_after(channel_, page.cursor);
+    if (wanted_) return collect(page);
+    if (std::optional<Step> further = survey(page)) return std::move(*further);
     is_complete_ = page.complete;
-    if (at_ < extent_.since().value_or(0)) return lacks_strokes();
-    wanted_ = extent_.live_strokes();
+    if (at_ < extent().since().value_or(0)) return lacks_strokes();
+    wanted_ = extent().live_strokes();
     return next();
   }
 
+ private:
   Step collect(const HistoryPage& page) {
     RangeSet found;
     for (const StrokePtr& entry : page.strokes) {
@@ -107,7 +127,7 @@ class PastDocument final : public HistoryTask {
       return server::http_error(413, "the document was far beyond limits.document at that time: raise the limit");
     // New edits of an earlier origin can fill a page.
     for (const StrokePtr& entry : page.strokes)
-      heads_.raise(entry->origin, entry->seq);
+      heads().raise(entry->origin, entry->seq);
     if (found.empty() && !page.more) return try_again();
     wanted_ = wanted_->without(found);
     return next();
@@ -115,10 +135,10 @@ class PastDocument final : public HistoryTask {
 
   Step next() {
     if (wanted_->empty()) return update_response(yjs::combine(content_.after({}).all, {}).front(), is_complete_);
-    Cursor after = heads_;
+    Cursor after = heads();
     for (const auto& [origin, ranges] : wanted_->entries())
       after.set(origin, ranges.front().first - 1);
-    return page_after(channel_, std::move(after));
+    return page_after(channel(), std::move(after));
   }
 
   Step lacks_strokes() const {
@@ -130,11 +150,8 @@ class PastDocument final : public HistoryTask {
     return server::http_error(503, "nodes that may have this version do not answer, or it is being erased: try again");
   }
 
-  const Channel channel_;
   const TimeUs at_;
   const std::size_t bytes_max_;
-  HistoryExtent extent_;
-  Cursor heads_;
   bool is_complete_ = false;
   std::optional<RangeSet> wanted_;  ///< in the second pass: the strokes that it has yet to read
   DocumentContent content_;

@@ -203,6 +203,22 @@ describe('the end of a history', () => {
     assert.equal((await versionsOf(room)).reduce((sum, { added }) => sum + added, 0), 1);
   });
 
+  it('is complete after an erasure while one of its homes is down', async (test) => {
+    const other = await Cluster.start({ prefix: 'erasing', timerScale: 100 });
+    test.after(() => other.stop());
+    const [node, , down] = other.nodes;
+    const page = await openPage('provider-4.8', node, 'down').saved();
+    const write = (text) => (page.write(text), page.saved());
+    await write('Before.');
+    await down.stop();
+    await callHistory(node, 'down', { method: 'DELETE' });
+    await write(' After.');
+    const { since, versions } = (await callHistory(node, 'down')).json;
+    for (const [ts, text] of [[since, 'Before.'], [versions.at(-1).ts, 'Before. After.']])
+      assert.equal(docOf((await callHistory(node, 'down', { query: `?at=${ts}` })).bytes).getText('text').toString(), text);
+    leave(page);
+  });
+
   it('erasing makes room in a full document', async () => {
     const doc = new Y.Doc();
     await edit('small', doc, () => doc.getMap('values').set('image', dataAddress(100_000)));
