@@ -1499,8 +1499,8 @@ components:
       schema: {type: string, pattern: "^[0-9]+$"}
     DocumentTag:
       required: true
-      description: '`W/"VERSION"`, with the `version` that lists and the feed have.'
-      schema: {type: string, pattern: '^W/"[0-9a-f]{16}"$'}
+      description: '`W/"VERSION"`, with the `version` that lists and the feed have. For a reader in a room with `keep_deleted`, `_read` follows it.'
+      schema: {type: string, pattern: '^W/"[0-9a-f]{16}(_read)?"$'}
     Complete:
       required: true
       description: "`false` if nodes that do not answer may have more of the document."

@@ -72,7 +72,7 @@ void check(const node::RemoveFile& file) {
 }
 
 void check(const node::StoreDocument& document) {
-  expect(document.conn == kConn && valid_client_channel(document.drawing) && document.update != nullptr);
+  expect(document.conn == kConn && valid_client_channel(document.drawing) && document.body != nullptr);
 }
 
 void check(const node::LoadDocument& document) {

@@ -304,6 +304,10 @@ void Documents::list_connections(const ConnectionsWanted& wanted, ConnectionPage
   parts_->list_connections(wanted, page);
 }
 
+bool Documents::keeps_deleted(std::string_view room) const {
+  return parts_->context.rule_for(room).keep_deleted;
+}
+
 bool Documents::has(const Channel& drawing, const Cursor& strokes) const {
   const Document* const document = parts_->documents.find(drawing);
   return document != nullptr && document->has(strokes);

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -86,6 +87,8 @@ class Documents {
   void list_connections(const ConnectionsWanted& wanted, ConnectionPage& page) const;
   /// True when the drawing's document is open and has all these strokes.
   bool has(const Channel& drawing, const Cursor& strokes) const;
+  /// See DocumentRule.
+  bool keeps_deleted(std::string_view room) const;
 
  private:
   class Parts;

@@ -40,15 +40,36 @@ server::HttpResponse saved_response(const Channel& drawing) {
   return response;
 }
 
-std::string tag_of(const Cursor& strokes) {
-  return '"' + core::version_text(core::version_of(strokes)) + '"';
+/// `lacks_kept`: see Transfer. Libraries take a tag of word characters for the version.
+std::string tag_of(const Cursor& strokes, bool lacks_kept) {
+  return '"' + core::version_text(core::version_of(strokes)) + (lacks_kept ? "_read" : "") + '"';
 }
 
-/// The document has at least these strokes. Its ETag is weak, because their bytes change when they are merged.
-server::HttpResponse document_response(std::string update, const Cursor& strokes, bool complete) {
+/// The ETag is weak, because the bytes of a version change when its strokes are merged.
+server::HttpResponse document_response(std::string update, const std::string& tag, bool complete) {
   server::HttpResponse response = update_response(std::move(update), complete);
-  response.headers.emplace_back("ETag", "W/" + tag_of(strokes));
+  response.headers.emplace_back("ETag", "W/" + tag);
   return response;
+}
+
+/// The update, or the answer that refuses it. Any thread may call it.
+std::variant<CheckedUpdatePtr, server::HttpResponse> check_posted(const std::string& body) {
+  auto checked = CheckedUpdate::check(body);
+  if (const auto* const refusal = std::get_if<yjs::Refusal>(&checked)) {
+    const std::string reason = refusal->reason;
+    if (refusal->too_large)
+      return server::http_error(413, "the update is too large (" + reason + "): send it as several smaller updates");
+    return server::http_error(400, "the body is not a valid update of Yjs (" + reason +
+                                       "): send the bytes that Y.encodeStateAsUpdate() returns, not JSON, base64 or "
+                                       "the V2 encoding");
+  }
+  auto& update = std::get<CheckedUpdatePtr>(checked);
+  // Yjs would ignore them, but "saved" must not be the answer to several updates of which one is stored.
+  const std::size_t end = body.size() - update->outline.trailing_bytes;
+  if (body.find_first_not_of(std::string_view("\0\r\n ", 4), end) == std::string::npos) return std::move(update);
+  return server::http_error(
+      400,
+      "the body continues after its Yjs update: send one update in each request, or join them with Y.mergeUpdates()");
 }
 
 server::HttpResponse response_for(const Rejection& rejection) {
@@ -60,7 +81,8 @@ server::HttpResponse response_for(const Rejection& rejection) {
         SendError{0, {}, ErrorCode::rate_limited, rejection.reason, core::kFrozenRetryMs, {}, 0, rejection.problem});
   }
   if (rejection.problem == ProblemCode::update_contradicts)
-    return refusal_response(409, ErrorCode::bad_message, *rejection.problem, rejection.reason);
+    return refusal_response(409, ErrorCode::bad_message, *rejection.problem,
+                            "the update contradicts the document, and was not stored: " + rejection.reason);
   if (rejection.code == kCloseGone) return server::http_error(410, rejection.reason);
   return server::http_error(rejection.code == kCloseTooLarge ? 413 : 503, rejection.reason);
 }
@@ -70,9 +92,25 @@ server::HttpResponse response_for(const Rejection& rejection) {
 void DocumentTransfers::begin(StoreDocument&& asked, MonotonicMs now_ms) {
   now_ms_ = now_ms;
   Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
-  transfer.update = std::move(asked.update);
+  transfer.stores = true;
   transfer.lacks_admin = asked.lacks_admin;
-  begin(std::move(transfer), std::move(asked.room), std::move(asked.user));
+  const ConnId conn = add(std::move(transfer), std::move(asked.room), std::move(asked.user));
+  if (asked.body->size() <= DocumentSizes().read_here_bytes) return on_checked(conn, check_posted(*asked.body));
+  transfers_.at(conn).body = asked.body;
+  work_({asked.share, [this, conn, waiting = std::weak_ptr(asked.body)]() -> DocumentResult {
+           const SharedBytes body = waiting.lock();
+           if (body == nullptr) return [] {};
+           return [this, conn, checked = check_posted(*body)] { on_checked(conn, checked); };
+         }});
+}
+
+void DocumentTransfers::on_checked(ConnId conn, std::variant<CheckedUpdatePtr, server::HttpResponse> checked) {
+  const auto found = transfers_.find(conn);
+  if (found == transfers_.end()) return;
+  if (auto* const refusal = std::get_if<server::HttpResponse>(&checked)) return finish(conn, std::move(*refusal));
+  found->second.body = nullptr;
+  found->second.update = std::move(std::get<CheckedUpdatePtr>(checked));
+  admit(conn);
 }
 
 void DocumentTransfers::begin(LoadDocument&& asked, MonotonicMs now_ms) {
@@ -80,32 +118,34 @@ void DocumentTransfers::begin(LoadDocument&& asked, MonotonicMs now_ms) {
   Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
   transfer.if_none_match = std::move(asked.if_none_match);
   transfer.is_writers_download = asked.may_write;
-  begin(std::move(transfer), std::move(asked.room), {});
+  transfer.lacks_kept = !asked.may_write && documents_.keeps_deleted(asked.room);
+  const ConnId conn = add(std::move(transfer), std::move(asked.room), {});
+  if (transfers_.at(conn).if_none_match.empty()) admit(conn);
+  look(conn);
 }
 
-void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string user) {
+ConnId DocumentTransfers::add(Transfer&& transfer, std::string room, std::string user) {
   // The server has answered the last request of this connection, if that is still here.
   if (const auto last = find(transfer.http); last != transfers_.end()) end(last->first);
   // A connection may have another request when the answers for the last one come. So each transfer has a number of its own.
   const ConnId conn = conn_as(ConnKind::transfer, ++last_conn_);
   transfer.begin_ms = now_ms_;
-  Admit admit;
+  Admit& admit = transfer.postponed.emplace();
   admit.channel = transfer.drawing;
   admit.dialect = Dialect::request;
   admit.client = name_ + '-' + std::to_string(last_conn_);
   admit.share = transfer.share;
   admit.room = std::move(room);
-  admit.may_write = transfer.update != nullptr;
+  admit.may_write = transfer.stores;
   admit.user = std::move(user);
   admit.lacks_admin = transfer.lacks_admin;
   admit.is_writers_download = transfer.is_writers_download;
   transfers_.emplace(conn, std::move(transfer));
-  if (Transfer& begun = transfers_.at(conn); !begun.if_none_match.empty()) {
-    begun.postponed = std::move(admit);
-  } else {
-    ask(conn, std::move(admit));
-  }
-  look(conn);
+  return conn;
+}
+
+void DocumentTransfers::admit(ConnId conn) {
+  ask(conn, *std::exchange(transfers_.at(conn).postponed, std::nullopt));
 }
 
 void DocumentTransfers::abandon(ConnId http, MonotonicMs now_ms) {
@@ -131,14 +171,15 @@ void DocumentTransfers::on_message(ConnId conn, const DocumentMessage& message) 
   const Transfer& transfer = transfers_.at(conn);
   if (std::holds_alternative<told::StateWanted>(message)) {
     // The document is loaded, so it can tell what is new.
-    if (transfer.update != nullptr) ask(conn, EditRequest{{}, transfer.update, true});
+    if (transfer.stores) ask(conn, EditRequest{{}, transfer.update, true});
   } else if (std::holds_alternative<told::Saved>(message)) {
     finish(conn, saved_response(transfer.drawing));
   } else if (const auto* const content = std::get_if<told::Content>(&message)) {
     // An app may write a template into an empty document, so it must be empty for sure.
     const bool is_doubtful = !transfer.complete && *content->update == yjs::write({});
     finish(conn, is_doubtful ? server::http_error(503, kNodesAway)
-                             : document_response(*content->update, transfer.strokes, transfer.complete));
+                             : document_response(*content->update, tag_of(transfer.strokes, transfer.lacks_kept),
+                                                 transfer.complete));
   } else if (const auto* const rejection = std::get_if<told::Rejected>(&message)) {
     finish(conn, response_for(*rejection));
   }
@@ -154,9 +195,9 @@ void DocumentTransfers::run(MonotonicMs now_ms) {
 
 void DocumentTransfers::look(ConnId conn) {
   const Transfer& transfer = transfers_.at(conn);
-  if (now_ms_ >= transfer.begin_ms + (transfer.update == nullptr ? kLoadMs : server::kHttpAnswerMs)) {
+  if (now_ms_ >= transfer.begin_ms + (transfer.stores ? server::kHttpAnswerMs : kLoadMs)) {
     end(conn);  // the server has answered
-  } else if (transfer.update == nullptr) {
+  } else if (!transfer.stores) {
     read_on(conn);
   }
 }
@@ -175,12 +216,13 @@ void DocumentTransfers::read_on(ConnId conn) {
   }
   if (transfer.phase == Transfer::Phase::known && transfer.postponed) {
     const bool exists = !transfer.strokes.empty();
-    if (transfer.complete && exists && server::names_tag(transfer.if_none_match, tag_of(transfer.strokes))) {
-      server::HttpResponse unchanged = document_response({}, transfer.strokes, true);
+    const std::string tag = tag_of(transfer.strokes, transfer.lacks_kept);
+    if (transfer.complete && exists && server::names_tag(transfer.if_none_match, tag)) {
+      server::HttpResponse unchanged = document_response({}, tag, true);
       unchanged.status = 304;
       return finish(conn, std::move(unchanged));
     }
-    return ask(conn, *std::exchange(transfer.postponed, std::nullopt));
+    return admit(conn);
   }
   if (transfer.phase == Transfer::Phase::known && documents_.has(transfer.drawing, transfer.strokes)) {
     transfer.phase = Transfer::Phase::read;
@@ -211,8 +253,8 @@ bool DocumentTransfers::take(Effect& answer) {
 MonotonicMs DocumentTransfers::next_ms() const {
   MonotonicMs next_ms = std::numeric_limits<MonotonicMs>::max();
   for (const auto& [conn, transfer] : transfers_) {
-    const bool stores = transfer.update != nullptr;
-    next_ms = std::min(next_ms, stores ? transfer.begin_ms + server::kHttpAnswerMs : now_ms_ + kTransferLookAgainMs);
+    next_ms =
+        std::min(next_ms, transfer.stores ? transfer.begin_ms + server::kHttpAnswerMs : now_ms_ + kTransferLookAgainMs);
   }
   return next_ms;
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "inkmesh/cursor.h"
@@ -26,12 +27,17 @@ class DocumentTransfers {
  public:
   using Answer = std::function<void(ConnId, server::HttpResponse&&)>;
   using Step = std::function<void(Event&&)>;
+  using Work = std::function<void(DocumentJob&&)>;
 
   /// `name`: of this process among the authors of strokes. No other process has ever had it. `answer` answers an HTTP
-  /// request, once for each transfer. `step` passes events to the core, from within begin() and run(). `documents` must outlive
-  /// the transfers.
-  DocumentTransfers(Documents& documents, ClientName name, Answer answer, Step step)
-      : documents_(documents), name_(std::move(name)), answer_(std::move(answer)), step_(std::move(step)) {}
+  /// request, once for each transfer. `step` passes events to the core, from within begin() and run(). `work` runs a job, and
+  /// later passes its result to the documents. `documents` must outlive the transfers.
+  DocumentTransfers(Documents& documents, ClientName name, Answer answer, Step step, Work work)
+      : documents_(documents),
+        name_(std::move(name)),
+        answer_(std::move(answer)),
+        step_(std::move(step)),
+        work_(std::move(work)) {}
 
   void begin(StoreDocument&& asked, MonotonicMs now_ms);
   void begin(LoadDocument&& asked, MonotonicMs now_ms);
@@ -43,6 +49,10 @@ class DocumentTransfers {
   void take(const std::vector<DocumentOutput::Answer>& answers, MonotonicMs now_ms);
   /// Takes an answer of the core. False: it does not belong to a transfer.
   bool take(Effect& answer);
+  /// Comes before the result of a job.
+  void set_time(MonotonicMs now_ms) {
+    now_ms_ = now_ms;
+  }
   /// Does what is due.
   void run(MonotonicMs now_ms);
   /// When run() has something to do next.
@@ -53,7 +63,9 @@ class DocumentTransfers {
     ConnId http = 0;
     Channel drawing;
     std::uint64_t share = 0;            ///< see ConnOpened
-    CheckedUpdatePtr update = nullptr;  ///< to be stored. Null: the document is read
+    bool stores = false;                ///< false: the document is read
+    SharedBytes body = nullptr;         ///< while it waits for its check. The job does not keep it after the transfer
+    CheckedUpdatePtr update = nullptr;  ///< to be stored, once it is checked
     MonotonicMs begin_ms = 0;
     // To read a document, the core first gets what other nodes have. Then the document gets these strokes, and then the transfer.
     enum class Phase { ask, asked, known, read } phase = Phase::ask;
@@ -63,14 +75,19 @@ class DocumentTransfers {
     std::string if_none_match = {};
     bool lacks_admin = true;           ///< see Publish
     bool is_writers_download = false;  ///< see Admit
-    /// The document is not loaded while the client may have it already.
+    bool lacks_kept =
+        false;  ///< the room keeps deleted content that this copy lacks, so a writer's copy is not equivalent
+    /// The document is not loaded while the client may have it already, or while its update may be invalid.
     std::optional<Admit> postponed = {};
   };
 
-  void begin(Transfer&& transfer, std::string room, std::string user);
+  /// Returns its key. Its `postponed` is set.
+  ConnId add(Transfer&& transfer, std::string room, std::string user);
+  void admit(ConnId conn);
   template <typename Request>
   void ask(ConnId conn, Request request);
   // Each of these may end the transfer.
+  void on_checked(ConnId conn, std::variant<CheckedUpdatePtr, server::HttpResponse> checked);
   void on_message(ConnId conn, const DocumentMessage& message);
   void read_on(ConnId conn);
   void look(ConnId conn);
@@ -83,6 +100,7 @@ class DocumentTransfers {
   const ClientName name_;
   const Answer answer_;
   const Step step_;
+  const Work work_;
   MonotonicMs now_ms_ = 0;
   ConnId last_conn_ = 0;
   std::map<ConnId, Transfer> transfers_;  ///< by their connections to the documents, which are within the process

@@ -1,8 +1,8 @@
 #include "services/rooms/room_routes.h"
 
+#include <memory>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "base/percent_encoding.h"
 #include "base/reserved_names.h"
@@ -11,22 +11,6 @@
 #include "services/yjs/room_name.h"
 
 namespace inkmesh::node {
-
-using server::BadRequest;
-
-namespace {
-
-server::HttpResponse refusal_of_update(const yjs::Refusal& fault) {
-  const std::string reason = fault.reason;
-  if (fault.too_large) {
-    return server::http_error(413, "the update is too large (" + reason + "): send it as several smaller updates");
-  }
-  return server::http_error(400, "the body is not a valid update of Yjs (" + reason +
-                                     "): send the bytes that Y.encodeStateAsUpdate() returns, not JSON, base64 or "
-                                     "the V2 encoding");
-}
-
-}  // namespace
 
 server::HttpResponse update_response(std::string update, bool complete) {
   server::HttpResponse response;
@@ -74,16 +58,8 @@ server::HttpAction read_load_document(server::HttpRequest& request, const server
 }
 
 server::HttpAction read_store_document(server::HttpRequest& request, const server::RouteAddress& address) {
-  auto checked = CheckedUpdate::check(request.body);
-  if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) return refusal_of_update(*fault);
-  auto& update = std::get<CheckedUpdatePtr>(checked);
-  // Yjs would ignore them, but "saved" must not be the answer to several updates of which one is stored.
-  const std::size_t end = request.body.size() - update->outline.trailing_bytes;
-  if (request.body.find_first_not_of(std::string_view("\0\r\n ", 4), end) != std::string::npos) {
-    throw BadRequest(
-        "the body continues after its Yjs update: send one update in each request, or join them with Y.mergeUpdates()");
-  }
-  return server::ServiceRequest::of(StoreDocument{request.conn, address.drawing, std::move(update),
+  auto body = std::make_shared<const std::string>(std::move(request.body));
+  return server::ServiceRequest::of(StoreDocument{request.conn, address.drawing, std::move(body),
                                                   request.access.user_id(), request.share, address.room,
                                                   !request.access.may(Right::admin, address.drawing)});
 }

@@ -7,7 +7,6 @@
 
 #include "inkmesh/types.h"
 #include "server/routes.h"
-#include "services/documents/document_requests.h"
 
 namespace inkmesh::server {
 
@@ -19,11 +18,11 @@ extern const Endpoint kHocuspocusEndpoint;
 
 namespace inkmesh::node {
 
-/// An update of Yjs for a room's document.
+/// A posted update of Yjs for a room's document.
 struct StoreDocument {
   ConnId conn = 0;
-  Channel drawing;  ///< see yjs::drawing_of_room()
-  CheckedUpdatePtr update;
+  Channel drawing;           ///< see yjs::drawing_of_room()
+  SharedBytes body;          ///< not checked yet, because that takes long for a large one
   std::string user;          ///< see Stroke
   std::uint64_t share = 0;   ///< see ConnOpened
   std::string room = {};     ///< as the app names it

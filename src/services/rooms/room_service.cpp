@@ -38,8 +38,10 @@ RoomService::RoomService(Host& host)
       documents_(
           "yjs-" + host.parts().core.hello().epoch,
           [&core = host.parts().core](const Channel& channel) { return core.visible(channel); }, document_sizes()),
-      transfers_(documents_, "http-" + host.parts().core.hello().epoch, host.answerer(),
-                 [&host](Event&& event) { host.step(std::move(event)); }) {
+      transfers_(
+          documents_, "http-" + host.parts().core.hello().epoch, host.answerer(),
+          [&host](Event&& event) { host.step(std::move(event)); },
+          [this](DocumentJob&& job) { start(std::move(job)); }) {
   apply_settings();
 }
 
@@ -55,6 +57,7 @@ bool RoomService::take_request(server::ServiceRequest& request) {
     documents_.take(std::move(*of_client), host_.now_ms());
     step_events();
   } else if (const auto* const result = request.as<DocumentResult>()) {
+    transfers_.set_time(host_.now_ms());
     documents_.take(*result, host_.now_ms());
   } else if (auto* const store = request.as<StoreDocument>()) {
     transfers_.begin(std::move(*store), host_.now_ms());
@@ -134,10 +137,14 @@ void RoomService::end_turn() {
         "a Yjs document has reached limits.document: raise it, delete content, or copy the content to a new room",
         {{"room", room}, {"limit", std::uint64_t{parts.config.limits.document_bytes}}});
   }
-  for (DocumentJob& job : output.jobs) {
-    jobs_.run(job.share,
-              [&inbox = parts.inbox, work = std::move(job.run)] { inbox.put(server::ServiceRequest::of(work())); });
-  }
+  for (DocumentJob& job : output.jobs)
+    start(std::move(job));
+}
+
+void RoomService::start(DocumentJob&& job) {
+  jobs_.run(job.share, [&inbox = host_.parts().inbox, work = std::move(job.run)] {
+    inbox.put(server::ServiceRequest::of(work()));
+  });
 }
 
 /// For operators, people at a document are subscribers, and the document's own connection is none.

@@ -30,6 +30,7 @@ class RoomService : public Service {
  private:
   void apply_settings();
   void step_events();
+  void start(DocumentJob&& job);
   /// True while the node must go on storing edits, whose clients may be gone.
   bool delays_drain();
 

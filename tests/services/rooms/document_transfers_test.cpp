@@ -24,16 +24,18 @@ class DocumentTransfersTest : public DocumentsTest {
         Effect answer = std::move(page);
         transfers_.take(answer);
       }
+      output.jobs.insert(output.jobs.end(), jobs_.begin(), jobs_.end());
+      jobs_.clear();
       transfers_.run(now_ms_);
       transfers_.take(output.answers, now_ms_);
     };
   }
 
-  void load() {
-    begin(LoadDocument{kRequest, kDrawing});
+  void load(bool may_write = false, const std::string& if_none_match = {}) {
+    begin(LoadDocument{kRequest, kDrawing, 0, "plan", if_none_match, may_write});
   }
   void store(const std::string& update) {
-    begin(StoreDocument{kRequest, kDrawing, checked(update), "u42"});
+    begin(StoreDocument{kRequest, kDrawing, std::make_shared<const std::string>(update), "u42"});
   }
   server::HttpResponse answer() {
     EXPECT_THAT(answers_, SizeIs(1));
@@ -54,7 +56,8 @@ class DocumentTransfersTest : public DocumentsTest {
                                  EXPECT_EQ(conn, kRequest);
                                  answers_.push_back(std::move(response));
                                },
-                               [this](Event&& event) { on_question(std::get<HistoryRequest>(event)); }};
+                               [this](Event&& event) { on_question(std::get<HistoryRequest>(event)); },
+                               [this](DocumentJob&& job) { jobs_.push_back(std::move(job)); }};
 
   Cursor strokes_elsewhere_;  ///< that the core knows of
 
@@ -69,6 +72,7 @@ class DocumentTransfersTest : public DocumentsTest {
   }
 
   std::vector<HistoryPage> questions_;
+  std::vector<DocumentJob> jobs_;
 
   template <typename Request>
   void begin(Request request) {
@@ -102,6 +106,40 @@ TEST_F(DocumentTransfersTest, ALargeDocumentIsWhole) {
   EXPECT_EQ(answer().status, 201);
   load();
   EXPECT_EQ(answer().body, update);
+}
+
+TEST_F(DocumentTransfersTest, OnlyPaddingMayFollowAValidUpdateOfAnySize) {
+  for (const std::string& update : {text(1, 2), text(2, 2'000'000)}) {
+    for (const std::string& body :
+         {std::string(), std::string("{}"), update.substr(0, update.size() - 2), update + update}) {
+      store(body);
+      const server::HttpResponse refusal = answer();
+      EXPECT_EQ(refusal.status, 400);
+      EXPECT_THAT(refusal.body,
+                  testing::HasSubstr(body.size() > update.size() ? "Y.mergeUpdates()" : "send the bytes that"));
+    }
+    store(update + '\n');
+    EXPECT_EQ(answer().status, 201);
+  }
+}
+
+TEST_F(DocumentTransfersTest, ReadersAndWritersShareATagOnlyIfTheirCopiesAreEquivalent) {
+  store(letter(7, 0, 'a'));
+  answer();
+  for (const bool keeps_deleted : {false, true}) {
+    DocumentRule rule{"plan"};
+    rule.keep_deleted = keeps_deleted;
+    apply({{}, {rule}});
+    for (const bool may_write : {false, true}) {
+      load(may_write);
+      const auto [name, tag] = answer().headers.back();
+      ASSERT_EQ(name, "ETag");
+      load(may_write, tag);
+      EXPECT_EQ(answer().status, 304);
+      load(!may_write, tag);
+      EXPECT_EQ(answer().status, keeps_deleted ? 200 : 304);
+    }
+  }
 }
 
 TEST_F(DocumentTransfersTest, AnEmptyRoomHasAnEmptyUpdate) {
