@@ -11,7 +11,7 @@
 #include "services/yjs/combine.h"
 #include "services/yjs/compact.h"
 #include "services/yjs/contradiction.h"
-#include "services/yjs/derived_deletions.h"
+#include "services/yjs/deleted_clocks.h"
 #include "services/yjs/merge_plan.h"
 #include "services/yjs/outline.h"
 #include "services/yjs/reference.h"
@@ -140,12 +140,15 @@ void check_combined(const std::vector<SharedBytes>& updates, const Summary& sum,
 }
 
 void check_derived(const std::vector<SharedBytes>& updates, const Outline& all) {
-  expect(are_derived(updates, all.deletions));
+  DeletedClocks deleted;
+  for (const SharedBytes& update : updates)
+    deleted.add(update);
+  expect(deleted.has_all(all.deletions));
   const bool each = std::all_of(all.inserted.begin(), all.inserted.end(),
-                                [&updates](const ClockRange& range) { return are_derived(updates, {range}); });
-  expect(are_derived(updates, all.inserted) == each);
+                                [&deleted](const ClockRange& range) { return deleted.has_all({range}); });
+  expect(deleted.has_all(all.inserted) == each);
   Selection for_reader;
-  for_reader.drops_derived = true;
+  for_reader.deleted = std::make_shared<const Deletions>(deleted.beyond({}));
   expect(regular_outline(combine(updates, for_reader).front()).inserted == all.inserted);
 }
 
@@ -176,9 +179,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   check_compacted(merged);
   const std::vector updates{shared(first_bytes), shared(second_bytes)};
   check_combined(updates, sum, {});
-  expect(find_contradiction(updates[0], {updates[1]}).has_value() ==
-         find_contradiction(updates[1], {updates[0]}).has_value());
-  expect(!find_contradiction(updates[0], {updates[0]}));
+  expect(find_contradiction({updates[0]}, {updates[1]}).has_value() ==
+         find_contradiction({updates[1]}, {updates[0]}).has_value());
+  expect(!find_contradiction({updates[0]}, {updates[0]}));
   check_combined(updates, sum, {1 + size % 150, 1 + first_size % 7});
   check_derived(updates, regular_outline(combine(updates, {}).front()));
   return 0;

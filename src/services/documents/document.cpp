@@ -37,6 +37,7 @@ Document::Document(DocumentContext& context, DocumentClients& clients, Awareness
       share_(first.share),
       content_(opened_bytes_max(context.settings.limits)),
       worker_(context, [this] { wake(); }),
+      deletions_(context, content_, worker_),
       safety_(context, conn, channel_),
       merger_(context, conn, channel_, rule_, content_, worker_),
       presence_(context, clients, awareness, conn, channel_),
@@ -177,10 +178,12 @@ void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
   std::optional<DocumentContent::Arrived> arrived = content_.take(*stroke, context_.now_ms);
   if (content_.erased() != erased) wake();
   if (!arrived) return;
+  const bool is_for_readers = deletions_.follow(*arrived);
   if (was_loaded_ && !content_.summary().has(arrived->outline)) {
     std::vector<const Addressee*> to;
     for (Participant* const person : people_) {
-      if (person->takes_update(*arrived, person->addressee().id == author)) to.push_back(&person->addressee());
+      if (person->takes_update(arrived->bytes->size(), is_for_readers, person->addressee().id == author))
+        to.push_back(&person->addressee());
     }
     clients_.send(to, told::Content{arrived->bytes});
     if (content_.empty()) {
@@ -228,6 +231,7 @@ std::optional<Rejection> Document::on_error(const SendError& error) {
 
 void Document::apply_settings() {
   rule_ = context_.rule_for(room_);
+  if (deletions_.is_overfull()) deletions_.drop();  // the limit may have been raised
   copy_.reset();
   count_memory();
   wake();
@@ -269,11 +273,13 @@ std::optional<MonotonicMs> Document::unused_since_ms() const {
 }
 
 std::size_t Document::droppable_bytes() const {
-  return memory_.get() - std::min(memory_.get(), kOpenBytes + content_.summary().memory_bytes());
+  return deletions_.memory_bytes() + memory_.get() -
+         std::min(memory_.get(), kOpenBytes + content_.summary().memory_bytes());
 }
 
 void Document::drop_updates() {
   content_.drop_updates();
+  deletions_.drop();
   copy_.reset();
   count_memory();
 }

@@ -13,6 +13,7 @@
 #include "services/documents/document_clients.h"
 #include "services/documents/document_content.h"
 #include "services/documents/document_context.h"
+#include "services/documents/document_deletions.h"
 #include "services/documents/document_merger.h"
 #include "services/documents/document_presence.h"
 #include "services/documents/document_safety.h"
@@ -24,8 +25,8 @@ namespace inkmesh::node {
 class Participant {
  public:
   virtual const Addressee& addressee() const = 0;
-  /// The update is about to be added to the content. True: the person gets it now.
-  virtual bool takes_update(const DocumentContent::Arrived& update, bool is_own) = 0;
+  /// The update is about to be added to the content. True: the person gets it now. `is_for_readers`: it inserts nothing that is deleted.
+  virtual bool takes_update(std::size_t bytes, bool is_for_readers, bool is_own) = 0;
   /// Something has happened that the person may be waiting for.
   virtual void wake() = 0;
   /// The person must leave.
@@ -77,6 +78,9 @@ class Document {
   DocumentWorker& worker() {
     return worker_;
   }
+  DocumentDeletions& deletions() {
+    return deletions_;
+  }
 
   // ---- people -------------------------------------------------------------------------------------------------------
 
@@ -121,13 +125,17 @@ class Document {
   struct Copy {
     std::vector<SharedBytes> pieces;
     DocumentContent::Position position;
-    bool is_for_readers = false;  ///< see yjs::Selection::drops_derived
+    bool is_for_readers = false;  ///< it has no content of yjs::DeletedClocks
   };
   const std::optional<Copy>& copy() const {
     return copy_;
   }
   void keep_copy(Copy copy);
 
+  /// For a reader who lacks something while DocumentDeletions::is_overfull().
+  Rejection too_large_for_readers() {
+    return too_large("readers cannot get so many items within");
+  }
   /// A person wants to add these clocks, which came in an update of so many `ranges`. They take so many `bytes`, together with the edits
   /// that are on their way. Returns why that is not possible.
   std::optional<Rejection> make_room_for(const yjs::Outline& news, std::size_t bytes, std::size_t ranges);
@@ -162,7 +170,7 @@ class Document {
   /// Whether it has reached 80 % of its limit. Nothing: that is not known, or nobody has edited here.
   std::optional<bool> is_nearly_full() const;
   std::size_t memory_bytes() const {
-    return memory_.get() + presence_.memory_bytes();
+    return memory_.get() + deletions_.memory_bytes() + presence_.memory_bytes();
   }
   /// When somebody needed its updates last. Nothing: they cannot be dropped now.
   std::optional<MonotonicMs> unused_since_ms() const;
@@ -188,6 +196,7 @@ class Document {
   std::vector<Participant*> people_;
   DocumentContent content_;
   DocumentWorker worker_;
+  DocumentDeletions deletions_;
   DocumentSafety safety_;
   DocumentMerger merger_;
   DocumentPresence presence_;

@@ -27,12 +27,6 @@ constexpr MonotonicMs kNextPartMs = 3'000;
 /// With the longest node ids, their names take half of kRemovesBytesMax.
 constexpr std::size_t kMergedOriginsMax = 500;
 
-bool inserts_deleted(const yjs::Outline& update, const yjs::Summary& document) {
-  return std::any_of(update.inserted.begin(), update.inserted.end(), [&](const yjs::ClockRange& range) {
-    return yjs::overlaps(update.deletions, range) || document.deleted().count(range) != 0;
-  });
-}
-
 std::uint64_t count_expunged(const RangeSet& removed) {
   std::uint64_t count = 0;
   for (const auto& [key, ranges] : removed.entries()) {
@@ -82,7 +76,6 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
       const bool replaces_little = bytes_before - stored_bytes_ < arrived.bytes->size() / 2;
       arrived.is_copy =
           arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.outline);
-      arrived.has_deleted = inserts_deleted(arrived.outline, summary_);
       arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
       return arrived;
     }
@@ -142,6 +135,28 @@ DocumentContent::Updates DocumentContent::after(const Position& position) const 
     updates.parts += next->parts;
   }
   return updates;
+}
+
+DocumentContent::Updates DocumentContent::inserting(const yjs::ClockRanges& clocks) const {
+  // A client that also hears others by another way sends their last edits again, each of which must not cost a read of the document.
+  constexpr std::size_t kSearchedBytesMax = std::size_t{64} << 10;
+  const yjs::ClockRanges lacking = summary_.inserted().missing(clocks);
+  yjs::ClockSet found;
+  for (const yjs::ClockRange& range : lacking)
+    found.add(range);
+  const auto is_found = [&found](const yjs::ClockRange& range) { return found.has(range); };
+  auto missing = clocks.begin();
+  std::size_t searched_bytes = 0;
+  for (auto stored = stored_.rbegin(); stored != stored_.rend(); ++stored) {
+    missing = std::find_if_not(missing, clocks.end(), is_found);
+    if (missing == clocks.end()) return after({nullptr, stored->arrived});
+    searched_bytes += kStoredBytes + stored->bytes->size();
+    if (searched_bytes > kSearchedBytesMax) break;
+    const auto outline = std::get<yjs::Outline>(yjs::outline_of(*stored->bytes, SIZE_MAX));
+    for (const yjs::ClockRange& range : outline.inserted)
+      found.add(range);
+  }
+  return after({});
 }
 
 // ---- merging --------------------------------------------------------------------------------------------------------

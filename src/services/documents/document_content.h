@@ -41,8 +41,7 @@ class DocumentContent {
     std::vector<std::uint64_t> strokes;  ///< see number_of()
     bool recent = false;                 ///< no merge, and no more than one stroke
     bool is_merge = false;
-    bool is_copy = false;      ///< a merge of what another one has merged before
-    bool has_deleted = false;  ///< some of what it inserts is deleted, by itself or by another update
+    bool is_copy = false;  ///< a merge of what another one has merged before
   };
   /// Takes the next stroke. Nothing: it completes no update, or one that was merged into another.
   std::optional<Arrived> take(const Stroke& stroke, MonotonicMs now_ms);
@@ -68,12 +67,15 @@ class DocumentContent {
 
   /// The content that somebody has: all that this state vector names, and all that has arrived here up to this number.
   struct Position {
-    std::shared_ptr<const yjs::StateVector> vector;  ///< never null. Many people share it
+    std::shared_ptr<const yjs::StateVector> vector;  ///< many people share it. Not read by the content
     std::uint64_t arrived = 0;
   };
   /// Of somebody who has everything.
   Position position() const {
     return {std::make_shared<const yjs::StateVector>(summary_.state_vector()), last_arrived_};
+  }
+  std::uint64_t last_arrived() const {
+    return last_arrived_;
   }
   bool is_current(const Position& position) const {
     return position.arrived == last_arrived_;
@@ -90,6 +92,8 @@ class DocumentContent {
   };
   /// The updates that somebody there may lack: for yjs::combine().
   Updates after(const Position& position) const;
+  /// Updates that have all of these sorted clocks that the content has: only the last few if they are enough.
+  Updates inserting(const yjs::ClockRanges& clocks) const;
 
   // ---- merging ------------------------------------------------------------------------------------------------------
 

@@ -107,34 +107,37 @@ bool Download::send_copy(const Document& document) {
 
 void Download::combine(Document& document) {
   DocumentContent::Updates updates = document.content().after(*lacks_);
-  const std::size_t work = updates.work();
-  clients_.charge(to_.client, work);
+  std::size_t work = updates.work();
   const bool is_request = to_.client.dialect == Dialect::request;
   const bool keeps_deleted = document.rule().keep_deleted;
   const bool is_copy = !is_request && lacks_all() && (may_see_deleted_ || !keeps_deleted);
-  yjs::Selection selection{
+  const yjs::Selection selection{
       own_.empty() ? lacks_->vector : std::make_shared<const yjs::StateVector>(yjs::united(*lacks_->vector, own_)),
       is_copy ? nullptr : known_, keeps_deleted && may_see_deleted_};
-  selection.drops_derived = !may_see_deleted_ && lacks_->arrived == 0;
-  // A deletion can arrive before the content that it deletes.
-  if (!may_see_deleted_ && lacks_->arrived != 0) {
-    selection.deleted = std::make_shared<const yjs::Deletions>(document.content().summary().deletions().deletions);
-    clients_.charge(to_.client, kRangeBytes * selection.deleted->size());
-  }
   const yjs::PieceSize size = is_request ? yjs::PieceSize() : piece_size(updates, context_.sizes.piece_bytes);
   job_ = std::make_shared<bool>();
-  document.worker().run(to_.client.share, work,
-                        [this, job = std::weak_ptr(job_), &document, updates = std::move(updates.all), selection, size,
-                         is_copy, keeps_deleted, position = document.content().position()]() -> DocumentResult {
-                          Document::Copy result{{}, position, selection.drops_derived};
-                          for (std::string& piece : yjs::combine(updates, selection, size))
-                            result.pieces.push_back(share_bytes(std::move(piece)));
-                          return [this, job, &document, result = std::move(result), is_copy, keeps_deleted] {
-                            if (keeps_deleted != document.rule().keep_deleted) return;
-                            if (is_copy) document.keep_copy(result);
-                            if (!job.expired()) send(document, result, is_copy);
-                          };
-                        });
+  // `deleted`: null for a writer.
+  auto job = [this, job = std::weak_ptr(job_), &document, updates = std::move(updates.all), selection, size, is_copy,
+              keeps_deleted, position = document.content().position()](yjs::DeletedClocks* deleted) -> DocumentResult {
+    if (deleted != nullptr && deleted->is_overfull()) return [&document] { document.wake_later(); };
+    yjs::Selection visible = selection;
+    if (deleted != nullptr) visible.deleted = std::make_shared<const yjs::Deletions>(deleted->beyond(*visible.than));
+    Document::Copy result{{}, position, deleted != nullptr};
+    for (std::string& piece : yjs::combine(updates, visible, size))
+      result.pieces.push_back(share_bytes(std::move(piece)));
+    return [this, job, &document, result = std::move(result), is_copy, keeps_deleted] {
+      if (keeps_deleted != document.rule().keep_deleted) return;
+      if (is_copy) document.keep_copy(result);
+      if (!job.expired()) send(document, result, is_copy);
+    };
+  };
+  if (may_see_deleted_) {
+    document.worker().run(to_.client.share, work, [job = std::move(job)] { return job(nullptr); });
+  } else {
+    work = document.deletions().run(to_.client.share, work,
+                                    [job = std::move(job)](yjs::DeletedClocks& deleted) { return job(&deleted); });
+  }
+  clients_.charge(to_.client, work);
 }
 
 void Download::send(const Document& document, const Document::Copy& copy, bool is_shared) {

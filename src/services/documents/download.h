@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "services/documents/document.h"
@@ -24,7 +25,7 @@ class Download {
 
   /// Until this allows it, the client gets no content that is deleted by the time it is served.
   void allow_deleted(bool is_allowed) {
-    may_see_deleted_ = is_allowed;
+    if (std::exchange(may_see_deleted_, is_allowed) && !is_allowed) job_ = nullptr;
   }
   bool may_see_deleted() const {
     return may_see_deleted_;

@@ -10,7 +10,6 @@
 #include "base/json_writer.h"
 #include "inkmesh/problem_codes.h"
 #include "services/documents/update_news.h"
-#include "services/yjs/derived_deletions.h"
 
 namespace inkmesh::node {
 namespace {
@@ -22,16 +21,7 @@ constexpr std::size_t kServeBytes = 1'000;
 constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
-/// The loop reads a document for at most this much work, to find out whose deletions a step 2 has.
-constexpr std::size_t kDerivedWorkMax = std::size_t{512} << 10;
 constexpr const char* kNoMemoryForMessages = "long messages of your address take too much memory";
-
-/// True if Yjs has made these changes by itself. The history would name a person for them who has edited nothing.
-bool is_only_derived(const yjs::Outline& news, Document& document) {
-  if (!news.inserted.empty() || !document.use_updates()) return false;
-  const DocumentContent::Updates updates = document.content().after({});
-  return updates.work() <= kDerivedWorkMax && yjs::are_derived(updates.all, news.deletions);
-}
 
 /// Hocuspocus has no error for a stateless message, and a denial would end the room.
 told::Stateless stateless_too_long() {
@@ -210,43 +200,45 @@ bool Person::completes(const yjs::Outline& step2) const {
 }
 
 void Person::take(const EditRequest& edit) {
-  if (state_ == State::outside) return accept(edit);
-  const bool is_long = edit.update->bytes.size() > context_.sizes.read_here_bytes;
-  const bool needs_review = is_request() && (is_long || HeldEdits::repeats_clocks(edit, *document_));
-  if (document_->was_loaded() && held_.empty() && !needs_review) return accept(edit);
-  if (held_.add(edit)) return wake();
-  if (is_request()) return reject({kCloseTryAgainLater, kNoMemoryForMessages});
-  release_held();
+  if (state_ == State::outside) return accept({edit});
+  if (document_->was_loaded() && held_.empty() && !held_.needs_review(edit, *document_)) return accept({edit});
+  if (!held_.add(edit)) return is_request() ? reject({kCloseTryAgainLater, kNoMemoryForMessages}) : release_held();
+  // A short review ends at once, so that the awareness behind the client's answer does not overtake it.
+  if (edit.is_step2 && state_ == State::exchanging && document_->is_loaded()) review_held();
+  wake();
 }
 
-/// Keeps the order of a client's messages. A request has no further ones, and its edit is never stored without the comparison.
+/// Keeps the order of a client's messages. A request has no further ones, and its edit is never stored without the review.
 void Person::release_held() {
-  for (const EditRequest& edit : held_.take()) {
-    if (!is_request()) accept(edit);
+  for (ReviewedEdit& edit : held_.take()) {
+    if (!is_request()) accept(std::move(edit));
   }
 }
 
 /// The document is loaded.
 void Person::review_held() {
-  if (!is_request()) return release_held();
-  const std::optional<HeldEdits::Finding> finding = held_.review(*document_, clients_, to_.client);
+  std::optional<HeldEdits::Finding> finding = held_.review(*document_, clients_, to_.client);
   if (!finding) return;
-  const EditRequest edit = held_.take().front();
-  if (!finding->contradiction) return accept(edit, finding->pieces);
-  ++context_.dropped.invalid;
-  reject({kCloseBadRequest,
-          "the update contradicts the document, which has other content from clientID " +
-              std::to_string(finding->contradiction->client) +
-              ". Nothing was stored. Give a changed template a new clientID",
-          0, ProblemCode::update_contradicts});
+  if (finding->contradiction) {
+    ++context_.dropped.invalid;
+    reject({kCloseBadRequest,
+            "the document has other content from clientID " + std::to_string(finding->contradiction->client) +
+                ": give a changed template a new clientID",
+            0, ProblemCode::update_contradicts});
+  }
+  for (ReviewedEdit& edit : finding->edits)
+    accept(std::move(edit));
+  for (const ReviewedEdit& edit : finding->later)
+    take(edit.request);
 }
 
-/// `pieces`: see UpdateNews. Empty: they are not made yet.
-void Person::accept(const EditRequest& edit, std::vector<SharedBytes> pieces) {
+void Person::accept(ReviewedEdit&& reviewed) {
+  const EditRequest& edit = reviewed.request;
   const yjs::Outline& outline = edit.update->outline;
   Receipts::Pending pending;
   if (!edit.is_step2 && count_edit(outline)) pending.answers = 1;
-  const bool is_stored = state_ != State::outside && upload(edit, std::move(pieces), pending);
+  const bool is_stored =
+      state_ != State::outside && (reviewed.is_derived || upload(edit, std::move(reviewed.pieces), pending));
   if (state_ != State::in_step && std::exchange(pending.answers, 0) != 0) receipts_.withhold_one();
   if (!is_stored) return;
   // A step 2 leaves out what the node has, which may be edits of this client.
@@ -270,7 +262,7 @@ void Person::accept(const EditRequest& edit, std::vector<SharedBytes> pieces) {
 bool Person::upload(const EditRequest& edit, std::vector<SharedBytes> pieces, Receipts::Pending& pending) {
   const yjs::Summary& stored = document_->content().summary();
   const yjs::Outline lacking = stored.lacking(edit.update->outline);
-  if (lacking.empty() || (edit.is_step2 && is_only_derived(lacking, *document_))) return true;
+  if (lacking.empty()) return true;
   if (pieces.empty()) pieces = UpdateNews(edit.update, stored).pieces();
   std::size_t bytes = uploads_.pending_bytes(document_->conn()) + lacking.ranges() * kStoredRangeBytes;
   for (const SharedBytes& piece : pieces)
@@ -410,13 +402,12 @@ void Person::meet_others() {
 
 // ---- to the client --------------------------------------------------------------------------------------------------
 
-bool Person::takes_update(const DocumentContent::Arrived& update, bool is_own) {
+bool Person::takes_update(std::size_t bytes, bool is_for_readers, bool is_own) {
   if (!unstored_.empty()) wake();
   // While a Hocuspocus client syncs, an edit under its name may be that of a provider that it has replaced.
   const bool has_it = is_own && (!is_hocuspocus() || (state_ == State::in_step && !may_mix_providers_));
   if (!is_listening_ || !download_.is_current() || has_it) return false;
-  const std::size_t bytes = update.bytes->size();
-  const bool may_see = !update.has_deleted || download_.may_see_deleted();
+  const bool may_see = is_for_readers || download_.may_see_deleted();
   if (may_see && bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
   download_.fall_behind(document_->content());
   wake();
@@ -432,6 +423,8 @@ void Person::serve() {
   context_.served_bytes += kServeBytes;
   if (state_ != State::outside && document_->is_loaded() && !held_.empty()) review_held();
   if (state_ == State::outside || !document_->is_loaded()) return;
+  if (!download_.may_see_deleted() && !download_.is_current() && document_->deletions().is_overfull())
+    return reject(document_->too_large_for_readers());
   if (!is_greeted_) greet();
   if (state_ == State::closing) return exit(false);
   update_presence();

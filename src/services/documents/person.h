@@ -105,7 +105,7 @@ class Person final : public Participant {
   // ---- from the node ------------------------------------------------------------------------------------------------
 
   void take(const Uploads::Outcome& outcome);
-  bool takes_update(const DocumentContent::Arrived& update, bool is_own) override;
+  bool takes_update(std::size_t bytes, bool is_for_readers, bool is_own) override;
   void wake() override;
   void reject(const Rejection& rejection) override;
   /// It is the person's turn, see DocumentClients::next().
@@ -131,7 +131,7 @@ class Person final : public Participant {
   Echo echo_of_step2(const yjs::Outline& update) const;
   void release_held();
   void review_held();
-  void accept(const EditRequest& edit, std::vector<SharedBytes> pieces = {});
+  void accept(ReviewedEdit&& reviewed);
   bool upload(const EditRequest& edit, std::vector<SharedBytes> pieces, Receipts::Pending& pending);
   void greet();
   void tell_room_state();
@@ -176,11 +176,11 @@ class Person final : public Participant {
   // What it was told, and is owed.
   Receipts receipts_;
   Seat seat_;
-  bool is_greeted_ = false;    ///< it has got the node's step 1 since it entered `exchanging`
-  bool is_listening_ = false;  ///< it has got one since it entered the document, and so gets edits and awareness
-  bool is_present_ = false;    ///< others may see it
-  bool has_met_ = false;       ///< see meet_others()
-  bool is_warned_ = false;     ///< it knows about `unstored_`
+  bool is_greeted_ = false;       ///< it has got the node's step 1 since it entered `exchanging`
+  bool is_listening_ = false;     ///< it has got one since it entered the document, and so gets edits and awareness
+  bool is_present_ = false;       ///< others may see it
+  bool has_met_ = false;          ///< see meet_others()
+  bool is_warned_ = false;        ///< it knows about `unstored_`
   RoomState known_state_;
   std::size_t memory_bytes_ = 0;
 };

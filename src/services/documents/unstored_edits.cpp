@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "services/yjs/derived_deletions.h"
-
 namespace inkmesh::node {
 namespace {
 
@@ -42,12 +40,10 @@ UnstoredEdits::Verdict UnstoredEdits::review(Document& document, std::uint64_t s
     finding_ = nullptr;
     if (document.worker().is_busy() || !document.use_updates()) return Verdict::unknown;
     finding_ = std::make_shared<Finding>();
-    DocumentContent::Updates updates = content.after({});
-    const std::size_t work = updates.work();
-    document.worker().run(
-        share, work, [finding = finding_, updates = std::move(updates.all), deletions = doubtful_.deletions] {
-          return [finding, are_derived = yjs::are_derived(updates, deletions)] { *finding = are_derived; };
-        });
+    document.deletions().run(share, 0,
+                             [finding = finding_, doubtful = doubtful_.deletions](yjs::DeletedClocks& deleted) {
+                               return [finding, are_derived = deleted.has_all(doubtful)] { *finding = are_derived; };
+                             });
   }
   if (!finding_->has_value()) return Verdict::unknown;
   if (!**finding_) return Verdict::some;

@@ -12,6 +12,7 @@
 #include "server/http.h"
 #include "services/documents/document_content.h"
 #include "services/yjs/combine.h"
+#include "services/yjs/deleted_clocks.h"
 
 namespace inkmesh::node {
 namespace {
@@ -134,9 +135,10 @@ class HistoryErasure final : public VersionRemoval {
     if (replaced.empty()) return;
     yjs::Selection selection;
     selection.keeps_deleted = subject().keeps_deleted;
-    selection.drops_derived = !subject().keeps_deleted;
+    const std::vector<SharedBytes> updates = content_.after({}).all;
+    if (!selection.keeps_deleted) selection.deleted = std::make_shared<const yjs::Deletions>(yjs::deleted_in(updates));
     std::vector<std::string> strokes;
-    for (const std::string& piece : yjs::combine(content_.after({}).all, selection, kStoredPiece)) {
+    for (const std::string& piece : yjs::combine(updates, selection, kStoredPiece)) {
       for (std::string& data : yjs::to_stroke_data(piece, name_ + '-' + std::to_string(strokes.size())))
         strokes.push_back(std::move(data));
     }

@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include "services/yjs/compact.h"
-#include "services/yjs/derived_deletions.h"
 #include "services/yjs/merged_structs.h"
 #include "services/yjs/pieces.h"
 
@@ -31,13 +30,6 @@ std::vector<Struct> structs_of(MergedStructs& merged, const StateVector* than) {
 void put_structs(MergedStructs& merged, const Selection& selection, PieceWriter& writer) {
   const StateVector* const than = selection.than.get();
   const auto put = [&writer](const Struct& part) { writer.add(part); };
-  if (selection.drops_derived && merged.structs() <= kPartsMax) {
-    const std::vector<Struct> structs = structs_of(merged, nullptr);
-    const Deletions deleted = with_derived(structs, merged.deletions());
-    return Compactor(deleted).add_all(structs, {}, [&](Struct part) {
-      if (than == nullptr || start_at(part, clock_of(*than, part.id.client))) put(part);
-    });
-  }
   const Deletions& deleted = selection.deleted != nullptr ? *selection.deleted : merged.deletions();
   if (selection.keeps_deleted || deleted.empty()) return for_each_newer(merged, than, put);
   Compactor compactor(deleted);

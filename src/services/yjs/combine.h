@@ -19,13 +19,10 @@ struct Selection {
   std::shared_ptr<const StateVector> than = nullptr;  ///< insertions below these clocks. Null: none
   SharedDeletions known = nullptr;                    ///< deletions within one of these. Null: none
   bool keeps_deleted = false;                         ///< false: the content of what `updates` delete
-  /// All deletions of the document, if `updates` are only a part of it: their content is left out. Null: those of `updates`
+  /// The deletions whose content is left out, such as all of the document, or those of DeletedClocks. Null: those of `updates`
   SharedDeletions deleted = nullptr;
   /// Clocks that are GC in the rest of the document, sorted. Their neighbours are in deleted types too, and lose their places. Null: none
   std::shared_ptr<const ClockRanges> collected = nullptr;
-  /// Also the content that Yjs deletes by itself: see derived_deletions.h. `updates` must be the whole document. It has no effect if they
-  /// have more than kPartsMax structs
-  bool drops_derived = false;
   SharedDeletions written =
       nullptr;  ///< the deletions of the result, in place of those that `known` leaves. Null: those
 };

@@ -98,8 +98,9 @@ bool take_clocks(MergedStructs& structs, Struct& part, Clock length, Struct& tak
 
 }  // namespace
 
-std::optional<Id> find_contradiction(const SharedBytes& update, const std::vector<SharedBytes>& document) {
-  MergedStructs sent({update}, true);
+std::optional<Id> find_contradiction(const std::vector<SharedBytes>& updates,
+                                     const std::vector<SharedBytes>& document) {
+  MergedStructs sent(updates, true);
   MergedStructs stored(document, true);
   Struct a;
   Struct b;

@@ -10,8 +10,8 @@
 
 namespace inkmesh::yjs {
 
-/// The start of the first struct of `update` that differs from `document` in its place or content. Deleted content equals any
+/// The start of the first struct of `updates` that differs from `document` in its place or content. Deleted content equals any
 /// content, and so do other encodings of the same value. outline_of() must have accepted all updates.
-std::optional<Id> find_contradiction(const SharedBytes& update, const std::vector<SharedBytes>& document);
+std::optional<Id> find_contradiction(const std::vector<SharedBytes>& updates, const std::vector<SharedBytes>& document);
 
 }  // namespace inkmesh::yjs

@@ -94,6 +94,47 @@ TEST_P(Readers, GetNoTextThatWasTypedIntoADeletedType) {
   EXPECT_THAT(all_sent(one_, kCem), testing::AllOf(HasSubstr("yyyyy"), Not(HasSubstr("xxxxx"))));
 }
 
+TEST_P(Readers, GetNoLiveEditThatLosesAgainstAConcurrentOne) {
+  using namespace std::string_literals;
+  join(one_, kAnn);
+  edit(one_, kAnn, "\1\1\1\0\x27\1\1m\1k\2\0"s);
+  read(two_, kCem);
+  edit(one_, kAnn, yjs::write({{}, {{{1, 0}, 1}}}));
+  // Client 2 types into the deleted text, and continues there. Client 3 sets the key v, which client 4 has set concurrently.
+  const std::vector<std::string> updates{"\1\1\2\0\4\0\1\0\5xxxxx\0"s, "\1\1\2\5\x84\2\4\5xxxxx\0"s,
+                                         "\1\1\4\0\x28\1\1m\1v\1\x77\5yyyyy\0"s,
+                                         "\1\1\3\0\x28\1\1m\1v\1\x77\5xxxxx\0"s};
+  for (const std::string& update : updates)
+    edit(one_, kAnn, update);
+  EXPECT_THAT(all_sent(two_, kCem), testing::AllOf(HasSubstr("yyyyy"), Not(HasSubstr("xxxxx"))));
+  EXPECT_TRUE(summary_of(got<yjs::Edit>(two_, kCem)).has(summary_of(updates).outline()));
+}
+
+TEST_F(DocumentRules, DerivedDeletionsAreFoundInADocumentOfAnySize) {
+  using namespace std::string_literals;
+  join(one_, kAnn);
+  // Client 5 has put 500,000 binary values into the array a, each before the last one.
+  std::string many = "\1\xa0\xc2\x1e\5\0\3\1\1a\0"s;
+  for (yjs::Clock clock = 1; clock < 500'000; ++clock) {
+    many += "\x43\5";
+    yjs::put_number(many, clock - 1);
+    many += '\0';
+  }
+  for (const std::string& update : {many + '\0', "\1\1\1\0\x27\1\1m\1k\2\1\1\1\0\1"s, "\1\1\2\0\4\0\1\0\5xxxxx\0"s})
+    edit(one_, kAnn, update);
+  ask(one_, admit(kCem, {}, false));
+  sync(one_, kCem);
+  ASSERT_THAT(got<yjs::SyncStep2>(one_, kCem), ElementsAre(Not(HasSubstr("xxxxx"))));
+  EXPECT_THAT(got<yjs::Edit>(one_, kCem), testing::Each(Not(HasSubstr("xxxxx"))));
+
+  const std::size_t stored = strokes_.size();
+  open(one_, kBob, kName);
+  sync(one_, kBob, {{5, 500'000}, {2, 5}, {1, 1}}, kName);
+  reply(one_, kBob, yjs::write({{}, {{{2, 0}, 5}, {{1, 0}, 1}}}), kName);
+  EXPECT_THAT(answers(one_, kBob, kName), ElementsAre(true));
+  EXPECT_EQ(strokes_.size(), stored) << "the history would name the writer for what Yjs has deleted";
+}
+
 TEST_P(Readers, GetNoEditWhoseContentIsDeletedWhenItArrives) {
   join(one_, kAnn);
   edit(one_, kAnn, text('y', 5));

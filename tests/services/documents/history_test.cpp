@@ -34,7 +34,19 @@ TEST(HistoryExtent, BeginsAtTheMergeThatReplacedMissingStrokes) {
   for (const Stroke& entry : {gap, merge_at(30, 3, {1, 2}), edit_at(40, 4), merge_at(50, 5, {3, 4})})
     extent.add(entry);
   EXPECT_EQ(extent.since(), 30U);
+  EXPECT_FALSE(extent.has_only_forgotten_gaps()) << "another node may have them";
   EXPECT_EQ(extent.live_strokes(), RangeSet({{kOrigin, {{3, 4}}}}));
+}
+
+TEST(HistoryExtent, MissesNothingInGapsThatHaveExpired) {
+  for (const TimeUs horizon : {29U, 30U}) {
+    HistoryExtent extent(horizon);
+    Stroke gap = edit_at(20, 2);
+    gap.gap = std::make_shared<const Gap>(Gap{1, 0, {}});
+    for (const Stroke& entry : {gap, merge_at(30, 3, {1, 2}), edit_at(40, 4)})
+      extent.add(entry);
+    EXPECT_EQ(extent.has_only_forgotten_gaps(), horizon == 30);
+  }
 }
 
 TEST(HistoryExtent, BeginsWithTheDocumentAtTheHorizon) {
@@ -105,6 +117,35 @@ TEST_F(HeldEditsTest, AnOldCopyThatArrivesBeforeTheDocumentIsStoredWithoutWhatTh
   ASSERT_EQ(strokes_.size(), 2U);
   EXPECT_EQ(strokes_.back()->data, yjs::to_stroke_data(letter(1, 50, 1), "").front());
   EXPECT_FALSE(two_.documents.has_uploads());
+}
+
+TEST_F(HeldEditsTest, AnEditThatContradictsTheDocumentIsRefusedWithAllBehindIt) {
+  join(one_, kAnn);
+  edit(one_, kAnn, letter(1, 0, 'a'));
+  edit(one_, kAnn, letter(2, 0, 'x'));
+  edit(one_, kAnn, letter(1, 1, 'b'));
+  ConnId next = 10;
+  for (const std::string& other : {letter(1, 0, 'z'), letter(1, 1, 'z'), text(2, 2'000'000)}) {
+    for (const bool is_step2 : {false, true}) {
+      const ConnId conn = person(++next);
+      join(two_, conn);
+      two_.documents.take(EditRequest{of<OfDocument>(conn), checked(other), is_step2}, now_ms_);
+      edit(two_, conn, letter(3, 0, 'c'));
+      EXPECT_EQ(two_.closed[conn], kCloseBadRequest);
+    }
+  }
+  EXPECT_EQ(strokes_.size(), 3U);
+  EXPECT_FALSE(two_.documents.has_uploads());
+}
+
+TEST_F(HeldEditsTest, AnEditThatRepeatsTheDocumentIsSavedInItsOrder) {
+  join(one_, kAnn);
+  edit(one_, kAnn, text(1, 2'000'000));
+  join(two_, kBob, kName);
+  two_.documents.take(EditRequest{of<OfDocument>(kBob, kName), checked(text(1, 2'000'001))}, now_ms_);
+  edit(two_, kBob, letter(2, 0, 'b'), kName);
+  EXPECT_EQ(answers(two_, kBob, kName), std::vector<bool>(2, true));
+  EXPECT_EQ(strokes_.back()->data, yjs::to_stroke_data(letter(2, 0, 'b'), "").front());
 }
 
 }  // namespace inkmesh::node::history_test

@@ -20,6 +20,14 @@ std::string deletion(yjs::YjsClient client, yjs::Clock letters) {
   return yjs::write({{}, {{{client, 0}, letters}}});
 }
 
+/// The letters a and b of client 1.
+std::string both_letters() {
+  return yjs::combine({std::make_shared<const std::string>(letter(1, 0, 'a')),
+                       std::make_shared<const std::string>(letter(1, 1, 'b'))},
+                      {})
+      .front();
+}
+
 /// Ann has a Hocuspocus client at the first node.
 class PersonTest : public DocumentsTest {
  protected:
@@ -182,7 +190,7 @@ TEST_F(PersonTest, AStep1ThatLacksACountedEditKeepsTheCountAfterARefusal) {
   open(one_, kAnn, kName);
   ann_syncs();
   ann_syncs();
-  reply(one_, kAnn, text(1, 2), kName);
+  reply(one_, kAnn, both_letters(), kName);
   EXPECT_THAT(saved(), ElementsAre(true, true, true));
 }
 
@@ -201,7 +209,7 @@ TEST_F(PersonTest, AnOldStep2ForAnotherNodeSavesNothing) {
   ann_syncs({{1, 2}});
   reply(one_, kAnn, letter(1, 1, 'b'), kName);
   EXPECT_THAT(saved(), IsEmpty()) << "only the other node had the first letter";
-  reply(one_, kAnn, text(1, 2), kName);
+  reply(one_, kAnn, both_letters(), kName);
   EXPECT_THAT(saved(), ElementsAre(true));
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import * as Y from 'yjs';
-import { editedBySeveral, typedByOne } from './people.mjs';
+import { editedBySeveral, randomOf, typedByOne } from './people.mjs';
 import { Tool, fileOf, measure } from './tool.mjs';
 
 const rounds = Number(process.env.YJS_ROUNDS ?? (process.env.INKMESH_SANITIZE ? 80 : 320));
@@ -190,7 +190,7 @@ test('deletions are derived exactly if Yjs makes them by itself', async () => {
       offset = structs[at] === structs[at - 1] ? offset + 1 : 0;
       const id = Y.createID(structs[at].id.client, structs[at].id.clock + offset);
       const isDerived = marks[at] === '1'.charCodeAt(0);
-      // See derived_deletions.h about the marks of formats.
+      // See deleted_clocks.h about the marks of formats.
       const isRight = isDerived === structs[at].deleted || (!isDerived && isFormat(id));
       assert.ok(isRight, `${id.client}:${id.clock} is ${isDerived ? '' : 'not '}derived, YJS_SEED=${seed}`);
       if (isDerived && !Y.isDeleted(sent.ds, id)) ++derived;
@@ -198,6 +198,24 @@ test('deletions are derived exactly if Yjs makes them by itself', async () => {
   });
   assert.ok(derived > rounds / 16, `${derived} deletions were made by no person`);
 });
+
+test('of many concurrent values that arrive in any order, all but the one that Yjs keeps are deleted', () =>
+  forSeeds(rounds / 2, async (seed) => {
+    const random = randomOf(seed);
+    const below = (/** @type {number} */ end) => Math.floor(random() * end);
+    const people = Array.from({ length: 4 }, (_, i) => Object.assign(new Y.Doc({ gc: false }), { clientID: i + 1 }));
+    /** @type {Uint8Array[]} */
+    const updates = [];
+    for (const doc of people) doc.on('update', (update, origin) => origin === 'own' && updates.splice(below(updates.length + 1), 0, update));
+    for (let step = 0; step < 20; ++step) {
+      const doc = people[below(people.length)];
+      if (random() < 0.4) Y.applyUpdate(doc, Y.encodeStateAsUpdate(people[below(people.length)]));
+      doc.transact(() => Array.from({ length: 1 + below(2) }, () => doc.getMap('map').set(random() < 0.8 ? 'a' : 'b', step)), 'own');
+    }
+    const { deleting, structs } = everyClock(docOf(updates));
+    const marks = await tool.ask('y', [...updates, deleting]);
+    assert.equal(Buffer.from(marks).toString(), structs.map(({ deleted }) => Number(deleted)).join(''), `YJS_SEED=${seed}`);
+  }));
 
 test('a reader gets the same document, and no content that Yjs deletes', async () => {
   await forSeeds(rounds, async (seed) => {

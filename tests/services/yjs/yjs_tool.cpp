@@ -31,7 +31,7 @@
 #include "base/json_writer.h"
 #include "services/documents/document_merge.h"
 #include "services/yjs/combine.h"
-#include "services/yjs/derived_deletions.h"
+#include "services/yjs/deleted_clocks.h"
 #include "services/yjs/outline.h"
 #include "services/yjs/summary.h"
 
@@ -106,10 +106,15 @@ std::string stored_after_merges(const Updates& updates, bool keeps_deleted) {
 }
 
 std::string derived_marks(const Updates& updates, const Deletions& deletions) {
+  DeletedClocks deleted;
+  for (const SharedBytes& update : updates) {
+    deleted.add(update);
+    deleted.beyond({});  // an earlier answer must not change a later one
+  }
   std::string marks;
   for (const ClockRange& range : deletions) {
     for (Id id = range.first; id.clock < range.end; ++id.clock)
-      marks += are_derived(updates, {{id, id.clock + 1}}) ? '1' : '0';
+      marks += deleted.has_all({{id, id.clock + 1}}) ? '1' : '0';
   }
   return marks;
 }
@@ -127,7 +132,7 @@ std::string answer(char request, Updates updates) {
     case 'd':
     case 'o': {
       Selection selection{std::make_shared<const StateVector>(or_throw(read_state_vector(last)))};
-      selection.drops_derived = request == 'o';
+      if (request == 'o') selection.deleted = std::make_shared<const Deletions>(deleted_in(updates));
       return combine(updates, selection).front();
     }
     case 'p':
