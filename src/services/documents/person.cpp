@@ -60,6 +60,7 @@ void Person::take(const Admit& admit) {
     document_ = &documents_.open(admit);
     document_->join(*this);
   } else if (is_same && state_ != State::closing && has_requested_) {
+    if (awaits_unfreeze_) wake();
     return;
   }
   // Also for another token before the first step 1: the provider may have been detached, and have missed the node's step 1.
@@ -96,7 +97,7 @@ void Person::take(const CloseDocument& /*close*/) {
 /// Enters `exchanging`.
 void Person::exchange() {
   state_ = State::exchanging;
-  is_greeted_ = false;
+  is_greeted_ = awaits_unfreeze_ = false;
   receipts_.withhold_all();
   wake();
 }
@@ -352,6 +353,13 @@ void Person::on_step2(const yjs::Outline& update) {
 
 void Person::take(const Uploads::Outcome& outcome) {
   if (state_ == State::outside) return;
+  // The other rooms of a Hocuspocus socket would reconnect with this one. `inkmesh.state` tells the client why nothing is saved.
+  if (outcome.failure && outcome.failure->problem == ProblemCode::drawing_frozen && is_hocuspocus()) {
+    disown_uploads();
+    if (state_ == State::in_step) state_ = State::confirming;
+    awaits_unfreeze_ = true;
+    return wake();
+  }
   if (outcome.failure) return reject(*outcome.failure);
   receipts_.on_saved(outcome.ticket);
   confirm();
@@ -425,6 +433,7 @@ void Person::serve() {
   if (state_ == State::outside || !document_->is_loaded()) return;
   if (!download_.may_see_deleted() && !download_.is_current() && document_->deletions().is_overfull())
     return reject(document_->too_large_for_readers());
+  if (awaits_unfreeze_ && state_ != State::closing && !(document_->is_frozen() && lacks_admin_)) exchange();
   if (!is_greeted_) greet();
   if (state_ == State::closing) return exit(false);
   update_presence();
@@ -475,7 +484,7 @@ bool Person::has_unstored_edits() {
 
 /// Sends the answers and echoes that are due.
 void Person::confirm() {
-  const bool has_unstored = has_unstored_edits();
+  const bool has_unstored = has_unstored_edits() || awaits_unfreeze_;
   receipts_.collect(document_->safety());
   if (state_ == State::confirming && !has_unstored && !download_.is_requested() && receipts_.all_safe()) {
     state_ = State::in_step;

@@ -12,7 +12,7 @@
 //   - "Synced" is sent only with the last of what the client lacks (Download).
 //   - "Saved" is sent only in `in_step`, and so never before the document, or while an edit is missing at the node (Receipts).
 //   - An edit that is not stored takes the person out of `in_step`. The way back is an exchange of sync steps, which stores the edit, and
-//     meanwhile the client knows why: it was rejected, or told that it may only read.
+//     meanwhile the client knows why: it was rejected, or told that it may only read or that the room is frozen.
 //
 // A person that is outside still counts the client's edits and remembers its step 1. A client sends neither again after a new token.
 //
@@ -181,6 +181,7 @@ class Person final : public Participant {
   bool is_present_ = false;       ///< others may see it
   bool has_met_ = false;          ///< see meet_others()
   bool is_warned_ = false;        ///< it knows about `unstored_`
+  bool awaits_unfreeze_ = false;  ///< the frozen room has refused an edit, which another exchange must fetch
   RoomState known_state_;
   std::size_t memory_bytes_ = 0;
 };

@@ -10,7 +10,8 @@ import { Client } from '../../../web/packages/server/client.js';
 import { inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { invite, makeLink, startWithSignIn } from '../support/sign_in.mjs';
-import { ALL_CLIENTS, leave, openPage } from '../support/yjs_pages.mjs';
+import { docOf } from '../support/yjs_documents.mjs';
+import { ALL_CLIENTS, HOCUSPOCUS, Y_WEBSOCKET, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
 
 let cluster;
 let owner;
@@ -81,11 +82,37 @@ it('every Yjs provider keeps its edit, and sends it afterwards', async () => {
     return doc.store.clients.size;
   };
   for (const page of pages) page.write('x');
-  for (const page of pages) await until('a refusal', () => page.closes.some(({ code, reason }) => code === 1013 && reason.endsWith('[drawing_frozen]')));
+  for (const page of pages.filter((_, i) => Y_WEBSOCKET.includes(ALL_CLIENTS[i])))
+    await until('a refusal', () => page.closes.some(({ code, reason }) => code === 1013 && reason.endsWith('[drawing_frozen]')));
   assert.equal(await authors(), 0);
   await backEnd.unfreeze({ room });
   await until('all edits are stored', async () => (await authors()) === pages.length);
   leave(...pages);
+});
+
+itWith(HOCUSPOCUS, 'a frozen room keeps its socket, and is not saved until it is unfrozen', async (client) => {
+  const [node] = cluster.nodes;
+  const socket = sharedSocket(client, node);
+  const [room, otherRoom] = ['frozen', 'other'].map((name) => `${owner.prefix}${name}-${client}`);
+  const open = async (name) => openPage(client, node, name, { socket, token: await editLink({ room: name }) }).saved();
+  const [page, other] = [await open(room), await open(otherRoom)];
+  const stored = async () => docOf((await backEnd.document(room)).update).getText('text').toString();
+  for (const word of ['one ', 'two ']) {
+    const before = await stored();
+    await backEnd.freeze({ room });
+    for (const letter of word) {
+      page.write(letter);
+      other.write(letter);
+      await other.saved();
+    }
+    assert.deepEqual([page.provider.unsyncedChanges, await stored()], [word.length, before]);
+    await backEnd.unfreeze({ room });
+    await page.saved();
+    assert.deepEqual([page.provider.unsyncedChanges, await stored()], [0, before + word]);
+  }
+  assert.deepEqual([page.closes, page.refusals], [[], []]);
+  leave(page, other);
+  socket.destroy();
 });
 
 it('commands end with the cause, and do not wait for the end of the freeze', async () => {

@@ -1,6 +1,5 @@
-// While a text or the server is full, nodes close the connection at each edit that adds something. While it is frozen, they do at any edit.
+// While a text or the server is full, nodes close the connection at each edit that adds something.
 import * as Y from 'yjs';
-import { FROZEN, parseReason } from '../../packages/client/errors.js';
 import { pathOf } from '../list/links.js';
 import { callNodes } from '../common/calls.js';
 import { fullInReason } from '../common/full_words.js';
@@ -92,8 +91,9 @@ export function watchFull(provider, report) {
   });
   provider.on('close', ({ event }) => {
     const full = fullInReason(event?.reason);
-    if (full || parseReason(event?.reason).problem === FROZEN) set(true, full);
-    if (full && !isSending) void sendDeletions();
+    if (!full) return;
+    set(true, full);
+    if (!isSending) void sendDeletions();
   });
   provider.on('unsyncedChanges', check);
   provider.on('synced', check);
