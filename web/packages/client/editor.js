@@ -366,8 +366,8 @@ export class Editor extends Emitter {
     const stored = lowestCopies(this.#drawing.versions(name));
     const next = this.#drawing.latest(name);
     if (!next || next.origin) return stored;
-    const isReplaced = (one) => this.#hidden.get(next)?.includes(one) || (this.#isOwn(one) && one.op < next.op);
-    return [...stored.filter((one) => !isReplaced(one)), next];
+    // An own version with a lower op can be concurrent too: a page that crashed may have sent it.
+    return [...stored.filter((one) => !this.#hidden.get(next)?.includes(one)), next];
   }
 
   /** @internal @param {readonly (import('./drawing.js').Stroke | OwnStroke)[]} strokes @returns {Change[]} */
