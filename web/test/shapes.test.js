@@ -292,6 +292,16 @@ test('nobody waits for the parts of a step that its author has taken back before
   }
 });
 
+test('nobody waits for the part of a step that arrives as a gap', async () => {
+  for (const [at, screen] of ['a0 b1', 'a1 b0'].entries()) {
+    const { take, step, screens } = await reader();
+    const { origin, seq } = step[at];
+    const gap = { origin, first: seq, seq, removes: { 'other~replaced': [[1, 1]] } };
+    for (const one of step) await take('stroke', one.seq === seq ? gap : one);
+    assert.deepEqual(screens, [screen]);
+  }
+});
+
 test('a withdrawal that arrives twice counts once', async () => {
   const { take, step, screens } = await reader();
   const once = { data: undefined, op: 9, removes: { 'step-4-1~replaced': [[1, 1]] } };

@@ -30,7 +30,7 @@ export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION
  * @property {number} count
  * @property {Set<number>} ops Of the strokes that have arrived.
  * @property {Set<number>} withdrawals Their ops.
- * @property {number} withdrawn The sum of their counts.
+ * @property {number} withdrawn The sum of their counts, and of the gaps that may stand for its strokes.
  * @property {number} at When its last stroke arrived.
  *
  * @typedef {object} Author
@@ -57,6 +57,8 @@ export class WholeSteps {
   #copied = new Map();
   /** The strokes of a replay, from its first shape on. @type {Stroke[]} */
   #replay = [];
+  /** The versions that have arrived as gaps while no step was waiting for them. */
+  #gapped = 0;
   #hasDrawing;
   #alarm;
   #inkmesh;
@@ -155,6 +157,7 @@ export class WholeSteps {
     };
     for (const stroke of strokes) {
       const { client, op } = stroke;
+      if (stroke.first && !isOver && shapeIn(stroke.removes)) this.#countGap(stroke, release);
       this.#open(stroke);
       const author = this.#waiting.get(client);
       (author?.held ?? ready).push(stroke);
@@ -184,6 +187,23 @@ export class WholeSteps {
     if (ready.length > 0) this.#pass(ready);
   }
 
+  /**
+   * A version whose shape was just removed permanently arrives as a gap, which does not name its step.
+   *
+   * @param {Stroke} gap
+   * @param {(client: string, step: Step) => void} release
+   */
+  #countGap({ origin, first, seq }, release) {
+    const count = seq - first + 1;
+    const authors = [...this.#waiting].filter(([, { held }]) => held.at(-1).origin === origin);
+    if (authors.length === 0) this.#gapped += count;
+    for (const [client, { steps }] of authors) {
+      const step = [...steps.values()].at(-1);
+      step.withdrawn += count;
+      if (step.ops.size + step.withdrawn >= step.count) release(client, step);
+    }
+  }
+
   /** False if presence cannot tell. @param {string} client */
   #isAway(client) {
     const { present, total } = this.#subscription;
@@ -199,13 +219,12 @@ export class WholeSteps {
     const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
     const { passed, steps } = author;
     if (first < passed?.first || passed?.ops.has(op)) return;
-    if (!steps.has(first))
-      steps.set(
-        first,
-        first === passed?.first
-          ? passed
-          : { first, count, ops: new Set(), withdrawals: new Set(), withdrawn: 0, at: 0 },
-      );
+    if (!steps.has(first)) {
+      const withdrawn = Math.min(op - first, this.#gapped);
+      this.#gapped -= withdrawn;
+      const step = { first, count, ops: new Set(), withdrawals: new Set(), withdrawn, at: 0 };
+      steps.set(first, first === passed?.first ? passed : step);
+    }
     this.#authors.set(client, author);
     this.#waiting.set(client, author);
   }
