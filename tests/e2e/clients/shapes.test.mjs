@@ -88,6 +88,21 @@ it('a page and a back end change one card at the same time, and both changes sta
   assert.deepEqual(sizes, [301], "the page sees the back end's step whole");
 });
 
+it('data that is nested too deeply is refused, and holds back no later change', async (test) => {
+  const { client, editor, meet } = openEditor(test, 'deep');
+  const deep = JSON.parse('['.repeat(65) + ']'.repeat(65));
+  editor.setShape('first', {});
+  editor.setShape('deep', { deep });
+  editor.draw(deep);
+  const { acked } = client.publish('deep', deep);
+  await meet();
+  assert.deepEqual(editor.shapeIds, ['first']);
+  assert.match(editor.saving.error.message, /nested deeper than 64 levels/);
+  await assert.rejects(acked, { code: 'bad_message' });
+  editor.deleteShape('first');
+  await meet();
+});
+
 it('an editor and the nodes agree after each pair of concurrent changes', async (test) => {
   const { client, editor, meet } = openEditor(test, 'pairs');
   const ofPage = [(id) => editor.setShape(id, { x: 2, z: 2 }), (id) => editor.updateShape(id, { x: undefined, y: 2 }), (id) => editor.deleteShape(id)];

@@ -621,7 +621,7 @@ export class InkmeshClient extends Emitter {
    */
   _request(message, answered) {
     const id = this.#nextId++;
-    const isSent = this._connection.send({ ...message, id });
+    const isSent = this._connection.send({ id, ...message }); // a node stops reading at data that is nested too deeply
     const { _grant: grant } = this._token;
     if (isSent && answered) this.#answered.set(id, (answer) => answered(answer, grant));
     return isSent;
