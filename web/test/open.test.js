@@ -85,7 +85,8 @@ test('an unknown option or an impossible value throws, with the nearest known na
   const options = { discover: discover(), WebSocket };
   await assert.rejects(open('drawing_options', { ...options, presense: true }), /presense, nearest: presence/);
   await assert.rejects(open('drawing_options', { ...options, last: 50 }), /unknown option last, known: urls /);
-  const { client } = await open('drawing_options', { ...options, x_own: 1 });
+  const drawing = await open('drawing_options', { ...options, x_own: 1 });
+  const { client } = drawing;
   try {
     for (const [call, message] of [
       [() => new InkmeshClient({ ...options, tokn: 'secret' }), /^unknown option tokn, nearest: token$/],
@@ -107,6 +108,9 @@ test('an unknown option or an impossible value throws, with the nearest known na
         [() => new InkmeshClient({ ...options, stay: value }), /^stay must/],
         [() => new InkmeshClient({ ...options, fallback: value }), /^fallback must/],
       ]),
+      [() => drawing.erase([], { samestep: true }), /nearest: sameStep/],
+      [() => drawing.replace({ op: 1 }, 1, { samestep: true }), /nearest: sameStep/],
+      [() => drawing.setShape('a', {}, { sameStep: 'false' }), /^sameStep must/],
       [() => client.rename({ colour: 'red' }), /nearest: color/],
       [() => client.history('a', { since: 0 }).next(), /unknown option since/],
       [() => client.page('a', { last: 1, befor: 'b' }), /nearest: before/],

@@ -112,6 +112,15 @@ const REFUSED = [
   ...['olderThan', 'before', 'ifEmpty', 'dry_run', 'soft', 'expectedVersion']
     .map((name) => [new RegExp(name), `mesh.delete_channel(room='a', ${name}=1)`, `mesh.deleteChannel({ room: 'a', ${name}: '1' })`]),
 
+  [/sameStep/, "mesh.set_shape('a', 'b', {}, sameStep=True)", "mesh.setShape('a', 'b', {}, { sameStep: true })"],
+  [/positional|no unset/, "mesh.update_shape('a', 'b', {}, ['x'])", "mesh.updateShape('a', 'b', {}, { unset: ['x'] })"],
+  [/dryRun/, "mesh.delete_shape('a', 'b', dryRun=True)", "mesh.deleteShape('a', 'b', { dryRun: true })"],
+  [/ifMatch/, "mesh.batch('a', ifMatch='1')", "mesh.batch('a', () => {}, { ifMatch: '1' })"],
+  [/(option|no) to/, "mesh.signal('a', 1, 'k', to='bob')", "mesh.signal('a', 1, 'k', { to: 'bob' })"],
+  [/Blob with a type/, undefined, "mesh.upload('a', Buffer.from('<svg/>'), 'image/svg+xml')"],
+  [/ttl/, "mesh.freeze('a', ttl=60)", "mesh.freeze('a', { ttl: 60 })"],
+  [/ttl/, "mesh.unfreeze(room='a', ttl=60)", "mesh.unfreeze({ room: 'a', ttl: 60 })"],
+
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
   [/^store/, 'mesh.follow(store(later))', 'mesh.follow({ transaction: true })'],
   [/^retry needs the op/, "mesh.publish('a', 1, retry=True)", "mesh.publish('a', 1, { retry: true })"],

@@ -383,8 +383,9 @@ export class Editor extends Emitter {
    * @param {import('./number_ranges.js').Removes} [removes] Further numbers to remove.
    * @returns {number[]} The ops of the new versions.
    */
-  _change(changes, { sameStep } = {}, removes = {}) {
-    if (!sameStep) this.#steps.end(); // also if nothing changes, as in the first move of a drag that snaps to a grid
+  _change(changes, options = {}, removes = {}) {
+    checkOptions(options, 'sameStep');
+    if (!options.sameStep) this.#steps.end(); // also if nothing changes, as in the first move of a drag that snaps to a grid
     if (!changes.length) return [];
     const { step, ops } = this.#apply(changes, removes);
     this.#steps.add(step);

@@ -35,7 +35,7 @@ export function checkOptionName(name, known) {
 export function checkOptions(options, known) {
   for (const name in options) {
     checkOptionName(name, known.split(' '));
-    if (/^(replace|removed|live|presence|stay|fallback)$/.test(name) && options[name] && +options[name] !== 1)
+    if (/^(replace|removed|live|presence|stay|fallback|sameStep)$/.test(name) && options[name] && +options[name] !== 1)
       throw new TypeError(`${name} must be true or false`);
   }
   const { last = 0, since = 0 } = options;

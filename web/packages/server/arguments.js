@@ -114,12 +114,18 @@ export function optionsOf(kinds, given, unused = []) {
   return Object.fromEntries(read.filter(([, value]) => value !== undefined));
 }
 
-/** A call that ignored a further argument would do something other than what it asks. @param {string} call @param {unknown[]} surplus */
-export function refuseSurplus(call, surplus) {
+/**
+ * A call that ignored a further argument would do something other than what it asks.
+ *
+ * @param {string} call
+ * @param {unknown[]} surplus
+ * @param {string} [takes] The arguments of the call, for the error.
+ */
+export function refuseSurplus(call, surplus, takes = 'one argument') {
   const isEmpty = (/** @type {any} */ value) => classOf(value) === 'Object' && Object.keys(value).length === 0;
   if (surplus.every((value) => value === undefined || isEmpty(value))) return;
   const names = classOf(surplus[0]) === 'Object' ? Object.keys(surplus[0]) : [];
-  throw new TypeError(`${call} takes only one argument${names.length > 0 ? `, and no ${names.join(', ')}` : ''}`);
+  throw new TypeError(`${call} takes only ${takes}${names.length > 0 ? `, and no ${names.join(', ')}` : ''}`);
 }
 
 /**

@@ -42,7 +42,7 @@ export const SHAPES = { partial: FLAG };
 export const DOCUMENT = { version: VERSION, partial: FLAG };
 export const CONNECTIONS = { channel: FILTER, room: FILTER, user: FILTER };
 export const REVOKE = { sub: ANY, jti: ANY, until: TIME, before: TIME };
-export const DELETE = { room: ANY };
+export const ROOM = { room: ANY };
 export const ADD_CHANGES = { reset: FLAG };
 export const FOLLOW = {
   prefix: NAME,

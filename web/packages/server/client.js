@@ -101,9 +101,16 @@ export class Client {
     });
   }
 
-  /** Creates a shape, or makes it have exactly these fields. @param {string} channel @param {string} id @param {object} fields */
-  setShape(channel, id, fields) {
-    return this.batch(channel, (step) => step.setShape(id, fields));
+  /**
+   * Creates a shape, or makes it have exactly these fields.
+   *
+   * @param {string} channel
+   * @param {string} id
+   * @param {object} fields
+   * @param {...never} surplus
+   */
+  setShape(channel, id, fields, ...surplus) {
+    return this.batch(channel, (step) => step.setShape(id, fields, ...surplus));
   }
 
   /**
@@ -112,15 +119,17 @@ export class Client {
    * @param {string} channel
    * @param {string} id
    * @param {object} fields
+   * @param {...never} surplus
    * @returns {Promise<boolean>} False if there is no such shape.
    */
-  async updateShape(channel, id, fields) {
-    return (await this.batch(channel, (step) => step.updateShape(id, fields)).then(() => true, ignoreMissing)) ?? false;
+  async updateShape(channel, id, fields, ...surplus) {
+    const stored = this.batch(channel, (step) => step.updateShape(id, fields, ...surplus));
+    return (await stored.then(() => true, ignoreMissing)) ?? false;
   }
 
-  /** @param {string} channel @param {string} id */
-  deleteShape(channel, id) {
-    return this.batch(channel, (step) => step.deleteShape(id));
+  /** @param {string} channel @param {string} id @param {...never} surplus */
+  deleteShape(channel, id, ...surplus) {
+    return this.batch(channel, (step) => step.deleteShape(id, ...surplus));
   }
 
   /**
@@ -129,9 +138,11 @@ export class Client {
    * @template [T=any]
    * @param {string} channel
    * @param {(step: Step<T>) => unknown} change
+   * @param {...never} surplus
    * @returns {Promise<void>}
    */
-  async batch(channel, change) {
+  async batch(channel, change, ...surplus) {
+    refuseSurplus('batch()', surplus, 'a channel and a function');
     const step = new Step();
     await change(step);
     const body = `{"changes":[${step._changes}]}`;
@@ -188,14 +199,24 @@ export class Client {
    * @param {string} channel
    * @param {unknown} data
    * @param {string} [key] While signals wait, the latest one with this key replaces the others.
+   * @param {...never} surplus
    */
-  async signal(channel, data, key) {
+  async signal(channel, data, key, ...surplus) {
+    refuseSurplus('signal()', surplus, 'a channel, data and a key');
     const body = jsonOf({ client: 'backend', data, key });
     await this.#call(`${channelPath(channel)}/signals`, { method: 'POST', body: () => body });
   }
 
-  /** Stores a file with the drawing. @param {string} channel @param {Blob | Uint8Array} blob @returns {Promise<string>} Its SHA-256. */
-  async upload(channel, blob) {
+  /**
+   * Stores a file with the drawing.
+   *
+   * @param {string} channel
+   * @param {Blob | Uint8Array} blob
+   * @param {...never} surplus
+   * @returns {Promise<string>} Its SHA-256.
+   */
+  async upload(channel, blob, ...surplus) {
+    refuseSurplus('upload()', surplus, 'a channel and a file, which can be a Blob with a type');
     if (!isBytes(blob) && !blob?.arrayBuffer) refuse('a file', 'a Blob or a Buffer');
     const bytes = isBytes(blob) ? Buffer.from(blob) : Buffer.from(await blob.arrayBuffer());
     const headers = { 'content-type': (!isBytes(blob) && blob.type) || 'application/octet-stream' };
@@ -327,7 +348,7 @@ export class Client {
    */
   async deleteChannel(name, ...surplus) {
     refuseSurplus('deleteChannel()', surplus);
-    const path = typeof name === 'string' ? channelPath(name) : documentPath(optionsOf(calls.DELETE, name).room);
+    const path = typeof name === 'string' ? channelPath(name) : documentPath(optionsOf(calls.ROOM, name).room);
     await this.#call(path, { method: 'DELETE' });
   }
 
@@ -335,20 +356,23 @@ export class Client {
    * Freezes a drawing or a document: until unfreeze(), only callers with `admin` on it change it.
    *
    * @param {string | {room: string}} name A channel, or a room.
+   * @param {...never} surplus
    * @returns {Promise<void>}
    */
-  async freeze(name) {
+  async freeze(name, ...surplus) {
+    refuseSurplus('freeze()', surplus);
     await this.#post(name, 'freeze');
   }
 
-  /** @param {string | {room: string}} name @returns {Promise<void>} */
-  async unfreeze(name) {
+  /** @param {string | {room: string}} name @param {...never} surplus @returns {Promise<void>} */
+  async unfreeze(name, ...surplus) {
+    refuseSurplus('unfreeze()', surplus);
     await this.#post(name, 'unfreeze');
   }
 
   /** @param {string | {room: string}} name @param {string} action */
   #post(name, action) {
-    const channel = typeof name === 'string' ? name : name?.room && channelOfRoom(name.room);
+    const channel = typeof name === 'string' ? name : optionsOf(calls.ROOM, name).room && channelOfRoom(name.room);
     return this.#call(`${channelPath(channel)}/${action}`, { method: 'POST' });
   }
 

@@ -1,6 +1,6 @@
 // Shapes with fields. The nodes merge and publish them.
 import { checkId } from '../client/shapes.js';
-import { jsonOf } from './arguments.js';
+import { jsonOf, refuseSurplus } from './arguments.js';
 import { CallError, objectOf } from './nodes.js';
 
 /** @template [T=any] The changes of one step, with the calls of an Editor. */
@@ -8,19 +8,22 @@ export class Step {
   /** @internal @type {string[]} As JSON, because the caller may change its objects. */
   _changes = [];
 
-  /** @param {string} id @param {T} fields */
-  setShape(id, fields) {
+  /** @param {string} id @param {T} fields @param {...never} surplus */
+  setShape(id, fields, ...surplus) {
+    refuseSurplus('setShape()', surplus, 'an id and fields');
     this._changes.push(jsonOf({ method: 'PUT', id: checkId(id), fields }));
   }
 
-  /** @param {string} id @param {{[name in keyof T]?: T[name] | undefined}} fields */
-  updateShape(id, fields) {
+  /** @param {string} id @param {{[name in keyof T]?: T[name] | undefined}} fields @param {...never} surplus */
+  updateShape(id, fields, ...surplus) {
+    refuseSurplus('updateShape()', surplus, 'an id and fields');
     const unset = Object.keys(fields).filter((name) => fields[name] === undefined);
     this._changes.push(jsonOf({ method: 'PATCH', id: checkId(id), fields, unset }));
   }
 
-  /** @param {string} id */
-  deleteShape(id) {
+  /** @param {string} id @param {...never} surplus */
+  deleteShape(id, ...surplus) {
+    refuseSurplus('deleteShape()', surplus, 'an id');
     this._changes.push(jsonOf({ method: 'DELETE', id: checkId(id) }));
   }
 }
