@@ -84,7 +84,7 @@ paths:
       tags: [drawings]
       summary: Unfreeze a drawing
       description: |
-        Needs `admin` on the channel. After a 503, send the request again.
+        Needs `admin` on the channel, or on its room. After a 503, send the request again.
       responses:
         "200": {$ref: "#/components/responses/Frozen"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -160,7 +160,7 @@ paths:
             schema: {$ref: "#/components/schemas/NewStroke"}
       responses:
         "200":
-          description: A repeated stroke that has been removed since.
+          description: A repeated stroke that has been removed and compacted since, or a version of a permanently removed shape.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Removed"}
@@ -718,7 +718,7 @@ paths:
         1. Store a page's entries as work to do, and its cursor, in one transaction.
         2. Skip an entry if its `version` is the one that your last read of the drawing returned.
         3. Otherwise read the drawing. The work is done when a read is complete.
-        4. `deleted`, or 410 from a read, is final, whatever entries follow.
+        4. `deleted`, or 410 from a read, is final until the next `reset`, whatever entries follow.
       parameters:
         - name: cursor
           in: query
@@ -1145,6 +1145,11 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Health"}
+        "503":
+          description: The node's main loop has been stuck for 10 s.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
         default: {$ref: "#/components/responses/OtherError"}
 
   /readyz:
@@ -1181,7 +1186,7 @@ paths:
       parameters:
         - name: node
           in: query
-          description: Return the status of this node instead, fetched over the mesh. Needs `admin` on `*`.
+          description: Return the status of this node instead, fetched over the mesh. Ignored without `admin` on `*`.
           schema: {type: string}
         - name: channel
           in: query
@@ -1785,7 +1790,7 @@ components:
       properties:
         client:
           $ref: "#/components/schemas/Client"
-          description: With a token that has a `sub`, at most 52 characters. The node appends 12 that name the user, and hashes the name of a guest.
+          description: With `auth`, at most 52 characters. The node appends 12 that name the user, and hashes the name of a guest.
         op: {$ref: "#/components/schemas/Op"}
         data: {description: Any JSON value of up to 64 KiB and 64 levels. Readers get it byte for byte.}
         removes: {$ref: "#/components/schemas/Removes"}
@@ -2043,7 +2048,7 @@ components:
             node has reported its position. Otherwise that cursor misses nothing either, but later pages may also list older changes.
         reset:
           type: boolean
-          description: The cluster may have lost strokes or deletions, and a node lists everything again. Compare your copy with the lists.
+          description: The cluster may have lost strokes or deletions, or the cursor is for another prefix. Everything is listed again, so compare your copy with the lists.
     ListPage:
       type: object
       required: [entries, after, more, complete]
