@@ -125,7 +125,7 @@ struct Publish {
   std::string caller = {};                 ///< for the log, if it removes something permanently: "user ann"
   std::uint64_t share = 0;                 ///< see ConnOpened
   bool replaces = false;                   ///< it is a version of the shape whose stroke it removes
-  RangeSet finished = {};                  ///< only the core sets it: the marks of the shapes that it finishes
+  RangeSet finished = {};                  ///< only the core sets it: the marks of its finished shapes and resolved ops
   bool checks_op = false;                  ///< a node that is no home asks its peers for the op, as for a retry
   bool has_asked_peers = false;            ///< only the core sets it
   bool replaces_expunged = false;          ///< only the core sets it: nothing is left of the shape that it replaces

@@ -5,7 +5,7 @@
 //                       EPOCH is that of their origin
 //   EPOCH~outdated      a node does the same: `keep` says so, or the strokes are duplicates of a removed one
 //   EPOCH-TS~unproven   with HASH~original: see model/unproven_removals.h
-//   NAME~finished       with shapes~continue: see model/shapes.h
+//   NAME~finished       with shapes~continue: see model/shapes.h. NAME~resolved: see model/resolved_ops.h
 //   NAME~replaced       for clients: see is_replacement_mark()
 //
 // The text is parsed once, when a message or record becomes a set. Copies of the key keep the result.

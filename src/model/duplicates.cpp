@@ -9,6 +9,7 @@
 #include "model/idempotency_keys.h"
 #include "model/mix.h"
 #include "model/removal_marks.h"
+#include "model/resolved_ops.h"
 
 namespace inkmesh::core {
 namespace {
@@ -27,7 +28,13 @@ Op op_after_clash(Op op, std::uint64_t hash) {
 void Duplicates::Copy::apply(const RangeSet& removes) {
   if (names_any(removes, origin, seqs)) removal = std::max(removal, Removal::plain);
   if (names_any(removes, RangeKey::permanent(origin, kOutdated), seqs)) removal = std::max(removal, Removal::outdated);
-  if (names_any(removes, RangeKey::permanent(origin, kExpunged), seqs)) removal = Removal::expunged;
+}
+
+void Duplicates::Pair::apply(const RangeSet& removes, const RangeSet& resolved) {
+  for (Copy* const copy : {&stroke, &other}) {
+    copy->apply(removes);
+    if (may_expunge_op(removes, resolved, copy->origin, copy->seqs, client, op)) copy->removal = Removal::expunged;
+  }
 }
 
 Duplicates::Removal Duplicates::Pair::needed() const {
@@ -46,9 +53,9 @@ bool Duplicates::apply(const RangeSet& removes) {
   clashes_.erase(std::remove_if(clashes_.begin(), clashes_.end(), is_named), clashes_.end());
   has_clashing_orphan_ = false;
   std::size_t watched = 0;
+  if (!pairs_.empty()) resolved_.add(removes.only(is_resolving));
   for (Pair& pair : std::exchange(pairs_, {})) {
-    pair.stroke.apply(removes);
-    pair.other.apply(removes);
+    pair.apply(removes, resolved_);
     if (pair.stroke.removal >= Removal::outdated) continue;
     const bool is_orphan = pair.needed() != Removal::none;
     if (is_orphan) orphans.emplace_back(pair.stroke.origin, RangeSet::Ranges{pair.stroke.seqs});
@@ -85,12 +92,22 @@ RangeSet Duplicates::next_removal() const {
     removes.add(orphan.origin, orphan.seqs);
     if (needed != Removal::plain)
       removes.add(RangeKey::permanent(orphan.origin, needed == Removal::expunged ? kExpunged : kOutdated), orphan.seqs);
-    if (++count == kOrphansPerRemoval) return removes;
+    if (needed == Removal::expunged) {
+      RangeSet::Entries marks;
+      add_resolved(orphan.origin, orphan.seqs.first, pair.client, pair.op, marks);
+      removes.add(RangeSet(std::move(marks)));
+      ++count;
+    }
+    if (++count >= kOrphansPerRemoval) return removes;
   }
-  for (const auto& [name, ranges] : unproven_.entries()) {
-    for (const NumberRange& range : ranges) {
-      removes.add(name, range);
-      if (++count == kOrphansPerRemoval) return removes;
+  // No stroke is expunged before its op is recorded.
+  for (const bool of_ops : {true, false}) {
+    for (const auto& [name, ranges] : unproven_.entries()) {
+      if (is_resolving(name) != of_ops) continue;
+      for (const NumberRange& range : ranges) {
+        removes.add(name, range);
+        if (++count == kOrphansPerRemoval) return removes;
+      }
     }
   }
   return removes;
@@ -191,7 +208,8 @@ void DuplicateFinder::add_clashes(const ClientName& client, const ByOrigin& of_c
   }
 }
 
-void DuplicateFinder::add_pairs(const ByOrigin& of_client, const std::vector<Place>& strokes, Duplicates& found) {
+void DuplicateFinder::add_pairs(const ClientName& client, const ByOrigin& of_client, const std::vector<Place>& strokes,
+                                Duplicates& found) {
   const auto by_op = [](const Place& a, const Place& b) { return a.op < b.op; };
   const auto has_stroke = [&](const Origin& origin, Op op) {
     const auto same = std::equal_range(strokes.begin(), strokes.end(), Place{op}, by_op);
@@ -205,7 +223,9 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, const std::vector<Pla
         if (stroke->origin == &origin || (other.is_gap && has_stroke(origin, stroke->op))) continue;
         found.pairs_.push_back({{*stroke->origin, {stroke->seq, stroke->seq}, stroke->ts},
                                 {origin, other.seqs, other.ts},
-                                !other.is_gap && other.hash != stroke->hash});
+                                !other.is_gap && other.hash != stroke->hash,
+                                client,
+                                stroke->op});
       }
     }
   }
@@ -222,12 +242,13 @@ Duplicates DuplicateFinder::finish() {
   UnprovenFinder::Found unproven = unproven_.finish(removed_);
   found.unproven_ = std::move(unproven.removes);
   found.unproven_.add(shapes_.removal_of_finished(removed_));
+  found.unproven_.add(shapes_.resolved_by(found.unproven_));
   RangeSet gone = found.unproven_;
   gone.add(removed_);
   for (const auto& [client, by_origin] : clients_) {
     if (by_origin.size() < 2) continue;
     const std::vector<Place> strokes = strokes_by_op(by_origin);
-    add_pairs(by_origin, strokes, found);
+    add_pairs(client, by_origin, strokes, found);
     for (auto begin = strokes.begin(), end = begin; begin != strokes.end(); begin = end) {
       end = std::find_if(begin, strokes.end(), [begin](const Place& place) { return place.op != begin->op; });
       if (end - begin > 1) add_clashes(client, by_origin, {begin, end}, gone, found);

@@ -8,7 +8,8 @@
 //   without a mark                with ~outdated, so that the history has the stroke once
 //   with ~outdated                without a mark. The other copy may have been the orphan, and the history must keep one of the two
 //
-// A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them.
+// A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them. Expunged numbers whose
+// ops are known to be others do not count (resolved_ops.h).
 //
 // Strokes with one op and different data are a clash: two nodes have accepted them before either knew of the other. Readers take them for
 // duplicates, and would lose an acknowledged stroke. So each stroke that they would not draw is published again with the op of
@@ -94,13 +95,17 @@ class Duplicates {
     TimeUs ts = 0;
     Removal removal = Removal::none;
 
+    /// All but Removal::expunged.
     void apply(const RangeSet& removes);
   };
   struct Pair {
     Copy stroke;  ///< never a gap
     Copy other;
     bool is_clash = false;
+    ClientName client;
+    Op op = 0;
 
+    void apply(const RangeSet& removes, const RangeSet& resolved);
     /// How `stroke` has yet to be removed.
     Removal needed() const;
   };
@@ -111,6 +116,7 @@ class Duplicates {
 
   std::vector<Pair> pairs_;  ///< by the origin and number of Pair::stroke
   RangeSet unproven_;        ///< the `removes` that unproven removals and finished shapes still need
+  RangeSet resolved_;        ///< the marks of resolved_ops.h, while there are pairs
   OpenRanges open_;
   RangeSet orphans_;
   std::vector<Clash> clashes_;
@@ -165,7 +171,8 @@ class DuplicateFinder {
   /// Also adds them to `first_versions`, under the marks that would finish their shapes, if `removed_` has these.
   void add_ops(const PackedGap& gap, RangeSet& first_versions);
   /// `strokes`: of the client, by op.
-  static void add_pairs(const ByOrigin& of_client, const std::vector<Place>& strokes, Duplicates& found);
+  static void add_pairs(const ClientName& client, const ByOrigin& of_client, const std::vector<Place>& strokes,
+                        Duplicates& found);
   /// `same_op`: all strokes with one op. `gone`: the strokes that are removed, or will be.
   static void add_clashes(const ClientName& client, const ByOrigin& of_client, const std::vector<Place>& same_op,
                           const RangeSet& gone, Duplicates& found);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/reserved_names.h"
+#include "model/resolved_ops.h"
 
 namespace inkmesh {
 namespace {
@@ -47,7 +48,7 @@ RangeKey::RangeKey(std::string text) : std::string(std::move(text)) {
   } else if (suffix == kOriginalSuffix) {
     kind_ = Kind::original;
     has_number_ = parse_number(name);
-  } else if (all != kShapesContinue) {
+  } else if (all != kShapesContinue && suffix != core::kResolvedSuffix) {
     kind_ = Kind::origin;
     epoch_bytes_ = static_cast<std::uint16_t>(epoch_of(all).size());
     epoch_at_ = static_cast<std::uint16_t>(all.size() - epoch_bytes_);

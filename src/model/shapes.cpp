@@ -5,8 +5,8 @@
 #include <tuple>
 
 #include "base/reserved_names.h"
-#include "model/keyed_hash.h"
 #include "model/removal_marks.h"
+#include "model/resolved_ops.h"
 #include "model/unproven_removals.h"
 
 namespace inkmesh::core {
@@ -62,11 +62,8 @@ std::vector<std::pair<Origin, Seq>> strokes_in(const RangeSet& removes, std::siz
 void ShapeIndex::add(const Stroke& entry) {
   if (entry.data.empty()) return;
   auto [name, number] = finishing_mark(shape_of(entry));
-  Version version{{intern(entry.origin), entry.seq},
-                  entry.ts,
-                  keyed_hash(entry.client, entry.op),
-                  {intern(std::move(name)), number},
-                  {}};
+  Version version{{intern(entry.origin), entry.seq}, entry.ts, intern(entry.client), entry.op,
+                  {intern(std::move(name)), number}, {}};
   if (replacement_mark_of(entry) != nullptr) {
     has_later_versions_ = true;
     for (auto& [origin, seq] : strokes_in(*entry.removes, 1))
@@ -87,21 +84,36 @@ std::string ShapeIndex::shape_at(std::string_view origin, Seq seq) const {
   return {};
 }
 
-RangeSet ShapeIndex::finished_by(const RangeSet& removal, const RangeSet& removed) const {
+std::vector<const ShapeIndex::Version*> ShapeIndex::expunged_by(const RangeSet& removal) const {
+  if (!removes_for_good(removal, kExpunged)) return {};
   for (; indexed_ < versions_.size(); ++indexed_) {
     const Version& version = versions_[indexed_];
     by_place_.emplace(std::pair(epoch_of(*version.place.first), version.place.second), indexed_);
     by_shape_.emplace(version.shape, indexed_);
   }
-  std::map<Shape, std::vector<const Version*>> touched;
+  std::vector<const Version*> expunged;
   for (const auto& [key, ranges] : removal.entries()) {
     if (key.kind() != KeyKind::permanent || key.mark() != kExpunged) continue;
     for (const NumberRange& range : ranges) {
       const auto end = by_place_.upper_bound({key.epoch(), range.last});
       for (auto next = by_place_.lower_bound({key.epoch(), range.first}); next != end; ++next)
-        touched.try_emplace(versions_[next->second].shape);
+        expunged.push_back(&versions_[next->second]);
     }
   }
+  return expunged;
+}
+
+RangeSet ShapeIndex::resolved_by(const RangeSet& removal) const {
+  RangeSet::Entries marks;
+  for (const Version* const version : expunged_by(removal))
+    add_resolved(*version->place.first, version->place.second, *version->client, version->op, marks);
+  return RangeSet(std::move(marks));
+}
+
+RangeSet ShapeIndex::finished_by(const RangeSet& removal, const RangeSet& removed) const {
+  std::map<Shape, std::vector<const Version*>> touched;
+  for (const Version* const version : expunged_by(removal))
+    touched.try_emplace(version->shape);
   for (auto& [shape, versions] : touched) {
     for (auto [next, end] = by_shape_.equal_range(shape); next != end; ++next) {
       const Version& version = versions_[next->second];
@@ -125,11 +137,11 @@ bool ShapeIndex::expunges_current(const std::vector<const Version*>& versions, c
     bool is_present = true;
     bool is_expunged = false;
   };
-  std::map<std::uint64_t, Copies> by_op;
+  std::map<std::pair<const ClientName*, Op>, Copies> by_op;
   for (const Version* const version : versions) {
     const auto [origin, seq] = version->place;
     const Order order(version->ts, *origin, seq);
-    Copies& copies = by_op.try_emplace(version->op_hash, Copies{order}).first->second;
+    Copies& copies = by_op.try_emplace({version->client, version->op}, Copies{order}).first->second;
     copies.first = std::min(copies.first, order);
     copies.is_present = copies.is_present && !removed.has(*origin, seq);
     copies.is_expunged = copies.is_expunged || is_marked(removal, *origin, seq, kExpunged);

@@ -33,7 +33,7 @@ bool is_finished(const RangeSet& removes, std::string_view shape);
 /// The `removes` of a publish with further names, and with the `HASH~original` by which its retries are recognized.
 std::shared_ptr<const RangeSet> with_added(std::string_view data, const RangeSet& removes, RangeSet added);
 
-/// The versions of all shapes of a channel. It takes 64 bytes for each stroke, and about 100 for each client and each `NAME~replaced`.
+/// The versions of all shapes of a channel. It takes 72 bytes for each stroke, and about 200 for each client and each `NAME~replaced`.
 /// `removed`, in its methods: all `removes` of the channel, and the numbers of its gaps.
 class ShapeIndex {
  public:
@@ -52,6 +52,8 @@ class ShapeIndex {
   /// The marks of the shapes whose current version `removal` expunges: the one that is shown, or the last one of an erased shape.
   /// After the first call, which indexes all versions with 130 bytes each, the cost follows the removal.
   RangeSet finished_by(const RangeSet& removal, const RangeSet& removed) const;
+  /// The marks that record the ops of the strokes that `removal` expunges (resolved_ops.h). It indexes the versions too.
+  RangeSet resolved_by(const RangeSet& removal) const;
   /// The permanent removal of the remaining versions of finished shapes.
   RangeSet removal_of_finished(const RangeSet& removed) const;
 
@@ -62,7 +64,8 @@ class ShapeIndex {
   struct Version {
     Place place;
     TimeUs ts = 0;
-    std::uint64_t op_hash = 0;  ///< of its client and op, so duplicates have the same
+    const ClientName* client = nullptr;
+    Op op = 0;
     Shape shape;
     Place replaced;  ///< the stroke that a later version removes, if that is exactly one
   };
@@ -70,10 +73,11 @@ class ShapeIndex {
   const std::string* intern(std::string name) {
     return &*names_.insert(std::move(name)).first;
   }
+  std::vector<const Version*> expunged_by(const RangeSet& removal) const;
   static bool expunges_current(const std::vector<const Version*>& versions, const RangeSet& removal,
                                const RangeSet& removed);
 
-  std::set<std::string, std::less<>> names_;  ///< of origins and marks
+  std::set<std::string, std::less<>> names_;  ///< of origins, clients and marks
   std::vector<Version> versions_;
   bool has_later_versions_ = false;
   // The first `indexed_` of versions_.

@@ -6,6 +6,7 @@
 
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/resolved_ops.h"
 
 namespace inkmesh::core {
 namespace {
@@ -32,6 +33,10 @@ StrokePtr marked_gap(const StrokePtr& stroke, const RangeSet& forgotten, std::ui
   const Mark mark = is_marked(forgotten, stroke->origin, stroke->seq, kExpunged) ? kExpunged : kOutdated;
   RangeSet removes = gap.removes == nullptr ? RangeSet() : *gap.removes;
   removes.add(RangeKey::permanent(stroke->origin, mark), own);
+  // A peer may join this gap with others before it has the removal.
+  RangeSet::Entries marks;
+  if (mark == kExpunged) add_resolved(stroke->origin, stroke->seq, stroke->client, stroke->op, marks);
+  removes.add(RangeSet(std::move(marks)));
   gap.removes = std::make_shared<const RangeSet>(std::move(removes));
   return std::make_shared<const Stroke>(std::move(gap));
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/json_scanner.h"
+#include "model/resolved_ops.h"
 #include "model/timestamp_unit.h"
 #include "wire/client_codec.h"
 #include "wire/json_fields.h"
@@ -103,7 +104,7 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
     if (label_in(name) != 0 && scanner.value(slice)) continue;
     auto& [origin, ranges] = entries.emplace_back(std::move(name), RangeSet::Ranges());
     if (!valid_origin(origin)) return "removes names an origin that no node has: " + std::string(key);
-    if (origin.kind() == RangeKey::Kind::finished)
+    if (origin.kind() == RangeKey::Kind::finished || core::is_resolving(origin))
       return "removes has a key that only nodes write: " + std::string(key);
     if (!scanner.value(slice) || !scan_ranges(slice.text, ranges)) return std::string(expected);
   }

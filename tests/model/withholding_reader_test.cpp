@@ -66,7 +66,8 @@ TEST_F(WithholdingReaderTest, AGapHasTheHashTheOpAndTheMarkOfItsStrokeAndNothing
   EXPECT_EQ(gap.data + gap.user + gap.client, "");
   EXPECT_EQ(gap.gap->running_hash, hashes_[50]);
   EXPECT_TRUE(gap.gap->ops.has("ann", 50));
-  EXPECT_EQ(*gap.removes, RangeSet({{kMark, {{50, 50}}}}));
+  EXPECT_EQ(of_kind(*gap.removes, KeyKind::permanent), RangeSet({{kMark, {{50, 50}}}}));
+  EXPECT_TRUE(gap.removes->has("aaaaaaaa~resolved", 50));
   EXPECT_EQ(*strokes[2]->removes, RangeSet({{"aaaaaaaa~outdated", {{51, 51}}}}));
 }
 

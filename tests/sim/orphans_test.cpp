@@ -178,6 +178,35 @@ TEST(Orphans, APermanentRemovalReachesACopyInTheHistory) {
   }
 }
 
+// No history has ws1's copy, which was an orphan. One gap replaces that copy and its neighbour.
+TEST(Orphans, APermanentRemovalLeavesTheOtherStrokesOfAGapInTheHistory) {
+  enum class Neighbour { erased, shown, continues, is_replaced };
+  for (const Neighbour kind : {Neighbour::erased, Neighbour::shown, Neighbour::continues, Neighbour::is_replaced}) {
+    for (const SimUs pause : {0_s, 150_s}) {
+      SCOPED_TRACE(std::to_string(static_cast<int>(kind)) + " after " + std::to_string(pause));
+      Retried scene(1000);
+      scene.remove_second_copy(false);
+      scene.heal(4_s);
+      SimClient& owner = scene.world.client("owner", 0);
+      owner.set_stay(true);
+      owner.publish(kDrawing);
+      ASSERT_TRUE(scene.acknowledged(owner, 4_s));
+      const SendAck neighbour = owner.acks().back();
+      RangeSet removes({{neighbour.origin, {{neighbour.seq, neighbour.seq}}}});
+      if (kind != Neighbour::shown) owner.remove(kDrawing, removes);
+      scene.world.run_for(5_s + pause);
+      core::add_marked(removes, core::kExpunged);
+      if (kind == Neighbour::continues) removes.add(RangeKey::shapes_continue(), {1, 1});
+      owner.remove(kDrawing, removes, kind == Neighbour::is_replaced ? std::optional<std::size_t>(8) : std::nullopt);
+      ASSERT_TRUE(scene.acknowledged(owner, 4_s));
+      scene.world.run_for(40_s);
+      for (NodeIndex node = 0; node < 3; ++node)
+        EXPECT_EQ(with_data(scene.complete_history(node, true)), kind == Neighbour::is_replaced ? 2 : 1) << node;
+      EXPECT_TRUE(scene.holds());
+    }
+  }
+}
+
 TEST(Orphans, NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete) {
   Retried scene;
   scene.remove_second_copy(true);

@@ -30,7 +30,8 @@ bool ShapeChecks::passes(ChannelLog& log, Publish& publish, Wait& wait) {
   if (publish.removes == nullptr || publish.known || publish.replaces_expunged || log.deleted() ||
       drawing_of(log.name) != log.name)
     return true;
-  if (publish.data.empty()) return finish_shapes(log, publish, wait);
+  if (!add_marks(log, publish, wait)) return false;
+  if (publish.data.empty()) return true;
   if (publish.replaces && replacement_mark_in(*publish.removes) == nullptr && !inherit(log, publish, wait))
     return false;
   return replacement_mark_in(*publish.removes) == nullptr || knows_finished(log);
@@ -69,15 +70,16 @@ bool ShapeChecks::inherit(ChannelLog& log, Publish& publish, Wait& wait) {
   return true;
 }
 
-bool ShapeChecks::finish_shapes(ChannelLog& log, Publish& publish, Wait& wait) {
-  if (!removes_for_good(*publish.removes, kExpunged) || !publish.removes->of(RangeKey::shapes_continue()).empty())
-    return true;
+bool ShapeChecks::add_marks(ChannelLog& log, Publish& publish, Wait& wait) {
+  if (!removes_for_good(*publish.removes, kExpunged)) return true;
   // To a node that lacks a shape's current version, an old one looks current.
   if (!catch_up_.up_to_date(log) && !has_caught_up(log, wait)) return false;
   const Scan* const scan = scan_of(log);
   if (scan == nullptr) return false;
+  publish.finished = scan->shapes.resolved_by(*publish.removes);
+  if (!publish.data.empty() || !publish.removes->of(RangeKey::shapes_continue()).empty()) return true;
   if (!scan->is_damaged) {
-    publish.finished = scan->shapes.finished_by(*publish.removes, scan->removed);
+    publish.finished.add(scan->shapes.finished_by(*publish.removes, scan->removed));
   } else {
     turn_.log_repeated(Severity::warning, "versions in a damaged drawing",
                        log.name + " has damaged strokes, so a permanent removal ends only the versions that it lists");

@@ -1,7 +1,7 @@
 // Adds to a publish what its sender cannot know of shapes, before the node decides on it:
 //
 //   a replacement (Publish::replaces)    gets the `NAME~replaced` of the stroke that it removes
-//   a permanent removal                  gets the marks of the shapes that it finishes (model/shapes.h)
+//   a permanent removal                  gets the marks of the shapes that it finishes (model/shapes.h), and of its strokes' ops (model/resolved_ops.h)
 //   a later version of a shape           gets nothing, but waits until the node knows the finished shapes
 //
 // The first two need the strokes that they list, so they may wait for a round of catch-up. A single stroke is taken from memory, or read.
@@ -60,7 +60,7 @@ class ShapeChecks : Basics {
   };
 
   bool inherit(ChannelLog& log, Publish& publish, Wait& wait);
-  bool finish_shapes(ChannelLog& log, Publish& publish, Wait& wait);
+  bool add_marks(ChannelLog& log, Publish& publish, Wait& wait);
   bool knows_finished(ChannelLog& log);
 
   // Each returns false, nothing or null while the publish has to wait.

@@ -296,7 +296,9 @@ it('a permanently removed card returns neither with an offline move nor with und
   }
 });
 
-it('only nodes mark a shape as finished', async () => {
-  const response = await post(cluster.nodes[0], 'drawing_forged', { removes: { 'card~finished': [[1, 1]] } });
-  assert.equal(response.status, 400);
+it('only nodes mark a shape as finished, or an op as resolved', async () => {
+  for (const key of ['card~finished', '0-17~resolved']) {
+    const response = await post(cluster.nodes[0], 'drawing_forged', { removes: { [key]: [[1, 1]] } });
+    assert.equal(response.status, 400, key);
+  }
 });
