@@ -1,5 +1,5 @@
-// The cleaning of a list does not survive a restart. So the answer to a deletion waits for it: if the node crashes first, the caller gets
-// no answer and repeats the deletion, which starts the cleaning at another node.
+// The answer to a deletion waits for the cleaning of the list. If the node crashes first, the caller gets no answer and repeats the deletion,
+// so the title does not have to wait for a sweep (list_sweep.h).
 #pragma once
 
 #include <cstddef>

@@ -164,6 +164,26 @@ it("a deletion by any route takes the title out of the owner's list and its hist
   }
 });
 
+it('a title that outlives its deletion leaves the list after a restart', async (test) => {
+  const alone = await startWithSignIn({ nodes: 1, timerScale: 100 });
+  test.after(() => alone.stop());
+  const [node] = alone.nodes;
+  const { token, prefix } = await invite(alone, 'Ms Day');
+  const list = `/channels/boards:${prefix.slice(0, -1)}/strokes`;
+  for (const target of [`/channels/drawing_${prefix}a`, `/documents/${prefix}b`])
+    assert.equal((await request(node, 'DELETE', target, { token })).status, 200);
+  // The store then has what a crash before the cleaning leaves.
+  for (const [kind, name] of [['pad', 'a'], ['text', 'b'], ['text', 'a']]) {
+    const { origin, seq } = await post(node.http + list, token, { data: { kind, name: prefix + name, title: `Old ${kind}_${name}` } });
+    await post(node.http + list, token, { data: { kind, name: prefix + name, title: `New ${kind}_${name}` }, removes: { [origin]: [[seq, seq]] } });
+  }
+  await node.kill();
+  node.start();
+  await node.ready();
+  await until('only the titles of the other text are left', async () =>
+    `${(await request(node, 'GET', `${list}?removed=1`, { token })).text.match(/(Old|New) \w+/g)?.sort()}` === 'New text_a,Old text_a');
+});
+
 it('only a writer of a channel can be a Socket.IO server there', async () => {
   const channels = { 'socket.io': 'read', own: 'write' };
   for (const sub of [null, 'eve']) {
