@@ -50,7 +50,7 @@ struct NodeState {
 
   /// The node list in force. Nothing: the store is new, the node has left the cluster, or an earlier release has not kept the list.
   std::optional<NodeList> list = {};
-  /// The hash of the list to which all nodes have begun to move their strokes. It stays when that list comes into force. 0: none.
+  /// The hash of the list to which all nodes have begun to move their strokes. It stays afterwards, except as in led_change.h. 0: none.
   std::uint64_t agreed_list = 0;
   /// The hash of a list under which strokes may have been acknowledged here before the store was complete. 0: none.
   std::uint64_t acknowledged_under = 0;

@@ -409,6 +409,22 @@ TEST(ShorterFile, ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes) {
   EXPECT_THAT(scene.change(1).skipped, ElementsAre("ws1"));
 }
 
+/// Removes ws4, and gives up ws5 at the node `asked`. Returns the only node that has the new list in force.
+NodeIndex crash_after_the_first_has_finished(World& world, NodeIndex asked) {
+  for (NodeIndex node = 0; node < 4; ++node) {
+    world.node(node).set_list(kThree);
+    world.node(node).reload(world.node(node).file());
+  }
+  world.run_for(3_s);
+  world.node(asked).feed(GiveUpNodes{{"ws5"}});
+  const auto has_finished = [&](NodeIndex node) { return world.node(node).state().list->nodes == kThree; };
+  EXPECT_TRUE(world.run_until_true([&] { return has_finished(0) || has_finished(1) || has_finished(2); }, 20_s));
+  for (NodeIndex node = 0; node < 4; ++node)
+    world.node(node).crash(true);
+  EXPECT_EQ(has_finished(0) + has_finished(1) + has_finished(2), 1);
+  return has_finished(0) ? 0 : has_finished(1) ? 1 : 2;
+}
+
 TEST(ShorterFile, ACrashAtItsEndDoesNotStopARemovalDuringAResync) {
   for (NodeIndex emptied = 0; emptied < 3; ++emptied) {
     SCOPED_TRACE(emptied);
@@ -419,17 +435,7 @@ TEST(ShorterFile, ACrashAtItsEndDoesNotStopARemovalDuringAResync) {
     world.node(emptied).crash(true);
     world.lose_disk(emptied);
     scene.restart(emptied, kFive);
-    for (NodeIndex node = 0; node < 4; ++node) {
-      world.node(node).set_list(kThree);
-      world.node(node).reload(world.node(node).file());
-    }
-    world.run_for(3_s);
-    world.node(emptied).feed(GiveUpNodes{{"ws5"}});
-    const auto has_finished = [&](NodeIndex node) { return world.node(node).state().list->nodes == kThree; };
-    ASSERT_TRUE(world.run_until_true([&] { return has_finished(0) || has_finished(1) || has_finished(2); }, 20_s));
-    EXPECT_FALSE(has_finished(emptied)) << "an intact node goes first";
-    for (NodeIndex node = 0; node < 4; ++node)
-      world.node(node).crash(true);
+    EXPECT_NE(crash_after_the_first_has_finished(world, emptied), emptied) << "an intact node goes first";
     for (NodeIndex node = 0; node < 4; ++node)
       world.node(node).start();
     world.run_for(10_s);
@@ -438,7 +444,28 @@ TEST(ShorterFile, ACrashAtItsEndDoesNotStopARemovalDuringAResync) {
   }
 }
 
-TEST(ShorterFile, TheOldFileResolvesAChangeThatOnlyAResyncingNodeHasFinished) {
+TEST(ShorterFile, NorIfAllRemainingNodesResyncUnlessTheFirstOneIsRestored) {
+  for (const bool is_restored : {false, true}) {
+    Members scene(5);
+    World& world = scene.world;
+    world.node(4).crash(true);
+    for (NodeIndex node = 0; node < 3; ++node) {
+      world.node(node).crash(true);
+      world.lose_disk(node);
+      scene.restart(node, kFive);
+    }
+    const NodeIndex first = crash_after_the_first_has_finished(world, 0);
+    if (is_restored) world.restore(first, *world.node(first).store().backup());
+    for (NodeIndex node = 0; node < 4; ++node)
+      world.node(node).start();
+    world.run_for(15_s);
+    EXPECT_EQ(scene.change((first + 1) % 3).skipped.size(), is_restored ? 1U : 0U);
+    for (NodeIndex node = 0; !is_restored && node < 3; ++node)
+      EXPECT_TRUE(scene.change(node).stage == Stage::none && !world.node(node).core().may_lack_strokes()) << node;
+  }
+}
+
+TEST(ShorterFile, TheOldFileResolvesAChangeThatOnlyANodeWithALaterLossHasFinished) {
   const auto reload_all = [](World& world, const std::vector<NodeId>& list) {
     for (NodeIndex node = 0; node < world.size(); ++node) {
       world.node(node).set_list(list);

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "model/led_change.h"
+
 namespace inkmesh::core {
 namespace {
 
@@ -76,6 +78,7 @@ void DurableState::note_incomplete(ResyncReason reason) {
   const bool keeps_reason =
       may_lack_strokes() && (names_cause(state_.resync_reason) || reason == ResyncReason::other_list);
   if (!keeps_reason) edit().require_resync(reason);
+  if (reason != ResyncReason::other_list) forget_led_change(edit());
 }
 
 void DurableState::log_resync() {

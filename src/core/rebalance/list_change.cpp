@@ -5,6 +5,7 @@
 
 #include "base/invariant.h"
 #include "core/cluster/timing.h"
+#include "model/led_change.h"
 
 namespace inkmesh::core {
 
@@ -21,10 +22,12 @@ ListChange::ListChange(const Basics& basics, DurableState& state, LostNodes& los
 // ---- messages -------------------------------------------------------------------------------------------------------
 
 void ListChange::tell(NodeIx peer) {
-  if (!has_told_ || !membership_.reachable(peer)) return;
+  const bool has_led = state_->agreed_list == mark_of_led_change(cluster_.list_hash());
+  if ((!has_told_ && !has_led) || !membership_.reachable(peer)) return;
+  const Stage stage = has_led ? Stage::taken : stage_;
   const Layout* const next = cluster_.next();
-  const std::uint64_t hash = next != nullptr ? next->hash() : stage_ == Stage::taken ? cluster_.list_hash() : 0;
-  links_.send(peer, ListProgress{hash, stage_, !cluster_.layout().has(peer)});
+  const std::uint64_t hash = next != nullptr ? next->hash() : stage == Stage::taken ? cluster_.list_hash() : 0;
+  links_.send(peer, ListProgress{hash, stage, !cluster_.layout().has(peer)});
   if (next == nullptr) return;
   std::vector<NodeId> lost = lost_.listed();
   if (!lost.empty()) links_.send(peer, NodesGivenUp{hash, std::move(lost)});
@@ -167,6 +170,8 @@ void ListChange::on_step(Step step, bool was_joining) {
   // A node that joins takes a corrected file by itself.
   has_agreed_list_ = !was_joining;
   state_.edit().agreed_list = has_agreed_list_ ? cluster_.list_hash() : 0;
+  if (step == Step::take && state_.may_lack_strokes())
+    state_.edit().agreed_list = mark_of_led_change(cluster_.list_hash());
   end();
   stage_ = step == Step::take ? Stage::taken : Stage::waiting;
 }

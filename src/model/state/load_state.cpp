@@ -5,6 +5,7 @@
 
 #include "base/cluster_config.h"
 #include "inkmesh/node_state.h"
+#include "model/led_change.h"
 
 namespace inkmesh {
 namespace {
@@ -84,7 +85,10 @@ NodeState load_state(const Meta& meta, const std::optional<ClusterConfig>& kept_
   }
   std::optional<NodeState> state = decode_state(meta.at(kStateEntry));
   if (!state) state.emplace().require_resync(ResyncReason::lost_records);
-  if (const std::string loss = entry_in(meta, kCompleteMark); !loss.empty()) state->require_resync(resync_reason(loss));
+  if (const std::string loss = entry_in(meta, kCompleteMark); !loss.empty()) {
+    state->require_resync(resync_reason(loss));
+    forget_led_change(*state);
+  }
   return std::move(*state);
 }
 
