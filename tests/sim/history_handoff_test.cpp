@@ -221,6 +221,30 @@ TEST(HistoryHandoff, TheRemovalOfADeadHomeFillsTheHolesOfTheOthers) {
   EXPECT_TRUE(scene.is_at_all_homes());
 }
 
+TEST(HistoryHandoff, ARemovalStopsIfOnlyDeadHomesMayHaveAHistory) {
+  // The second home dies before the change, during the first one's removal, or just as that ends.
+  for (const SimUs later : {0_s, 1_s, 2500_ms, 3_s, 4_s}) {
+    SCOPED_TRACE(later);
+    Erasing scene(compacting(4, 3, 2), 4);
+    const std::vector<NodeIndex> homes = scene.world.homes("drawing_0");
+    const NodeIndex late = scene.leave_a_hole();
+    std::vector<NodeId> list = nodes(1, 4);
+    for (const NodeIndex dead : {homes[0], homes[1]}) {
+      scene.world.switch_off(dead);
+      list.erase(std::find(list.begin(), list.end(), scene.world.node(dead).id()));
+      for (const NodeId& id : list)
+        scene.world.node(scene.world.index_of(id)).set_copies(static_cast<unsigned>(list.size()), 2);
+      scene.begin_change(list);
+      scene.world.run_for(dead == homes[0] ? later : 10_s);
+    }
+    const bool awaits_operator = !scene.world.node(late).core().list_change().missing.empty();
+    if (!awaits_operator) {
+      EXPECT_EQ(scene.told(late, scene.erased[0]), 3U);
+    }
+    EXPECT_TRUE(awaits_operator || later > 0);
+  }
+}
+
 /// Each server in turn is down while people erase. Then one server after the other dies, or loses its disk.
 TEST(HistoryHandoff, SurvivesAnySeriesOfSingleLosses) {
   for (std::uint64_t seed = 1; seed <= 2; ++seed) {
