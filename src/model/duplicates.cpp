@@ -194,16 +194,29 @@ void DuplicateFinder::add_clashes(const ClientName& client, const ByOrigin& of_c
   const bool draws_first = std::none_of(same_op.begin(), same_op.end(), [&](const Place& place) {
     return is_gone(place) && !is_permanently_gone(place);
   });
+  const auto copies_with = [&of_client](Op op) {
+    std::vector<std::pair<const Origin*, const Entry*>> copies;
+    for (const auto& [origin, entries] : of_client) {
+      for (const Entry& entry : entries) {
+        if (entry.ops.first <= op && op <= entry.ops.last) copies.emplace_back(&origin, &entry);
+      }
+    }
+    return copies;
+  };
   for (const Place& stroke : same_op) {
-    const auto removes_it = [&](const Place& copy) { return copy.hash == stroke.hash && is_gone(copy); };
-    if ((draws_first && stroke.hash == first.hash) || std::any_of(same_op.begin(), same_op.end(), removes_it)) continue;
     const Op new_op = op_after_clash(stroke.op, stroke.hash);
-    const auto has_new_op = [new_op](const auto& of_origin) {
-      return std::any_of(of_origin.second.begin(), of_origin.second.end(), [new_op](const Entry& entry) {
-        return entry.ops.first <= new_op && new_op <= entry.ops.last;
-      });
-    };
-    if (!found.has_clash(client, new_op) && std::none_of(of_client.begin(), of_client.end(), has_new_op))
+    const auto removes_it = [&](const Place& copy) { return copy.hash == stroke.hash && is_gone(copy); };
+    const auto removes_other = [&](const Place& copy) { return copy.hash != stroke.hash && is_gone(copy); };
+    // Nodes remove a hidden stroke only after another copy. So a person has erased this one, by the number in its acknowledgement.
+    if (stroke.hash != first.hash && is_gone(stroke) && !is_permanently_gone(stroke) &&
+        std::none_of(same_op.begin(), same_op.end(), removes_other) &&
+        copies_with(stroke.op).size() == same_op.size()) {
+      for (const auto& [origin, again] : copies_with(new_op)) {
+        if (!again->is_gap) found.unproven_.add(*origin, again->seqs);
+      }
+    }
+    if ((draws_first && stroke.hash == first.hash) || std::any_of(same_op.begin(), same_op.end(), removes_it)) continue;
+    if (!found.has_clash(client, new_op) && copies_with(new_op).empty())
       found.clashes_.push_back({*stroke.origin, stroke.seq, client, new_op});
   }
 }

@@ -92,6 +92,30 @@ TEST_F(Partitioned, ErasingTheFirstStrokeLaterLeavesTheSecond) {
   expect_painted({2});
 }
 
+TEST_F(Partitioned, ErasingTheHiddenCopyLaterTakesTheStrokeThatWasPublishedAgain) {
+  heal();
+  erase(*second);
+  world.run_for(3_s);
+  expect_painted({1});
+}
+
+TEST_F(Partitioned, TheHiddenCopyIsErasedInAColdDrawing) {
+  heal();
+  world.run_for(150_s);
+  erase(*second);
+  world.run_for(3_s);
+  expect_painted({1});
+}
+
+// A library lists all strokes with the op of the one that it shows.
+TEST_F(Partitioned, ErasingBothCopiesLeavesTheStrokeThatWasPublishedAgain) {
+  heal();
+  SimClient& eraser = world.client("bob", 2);
+  eraser.remove(kChat, RangeSet({{first->acks().front().origin, {{1, 1}}}, {second->acks().front().origin, {{1, 1}}}}));
+  world.run_for(3_s);
+  expect_painted({2});
+}
+
 TEST_F(Partitioned, TheFirstStrokeIsErasedBeforeTheNodesMeet) {
   erase(*first);
   heal();
