@@ -7,7 +7,7 @@ import { Nodes } from './nodes.mjs';
 import { Search } from './search.mjs';
 import { stepsOf } from './steps.mjs';
 
-const SEEDS = [...Array.from({ length: 120 }, (_, i) => i + 1), 352, 1_774, 2_538, 3_392, 3_576, 5_399, 5_545, 7_258, 8_975];
+const SEEDS = [...Array.from({ length: 120 }, (_, i) => i + 1), 352, 1_774, 2_538, 3_392, 3_576, 5_213, 5_399, 5_545, 7_258, 8_975];
 
 let nodes;
 before(async () => { nodes = await Nodes.start(); });

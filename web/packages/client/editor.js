@@ -1,7 +1,7 @@
 import { Drawing, VERSION, addNumbers, lowestCopies, newShape, shapeIn, shapeOf } from './drawing.js';
 import { Emitter } from './emitter.js';
 import { InkmeshError, checkSize } from './errors.js';
-import { splitRemoves } from './number_ranges.js';
+import { NumberRanges, splitRemoves } from './number_ranges.js';
 import { checkOptions } from './options.js';
 import { followSaving } from './saving.js';
 import { Shapes, checkId, hasId, withFields } from './shapes.js';
@@ -87,6 +87,8 @@ export class Editor extends Emitter {
   #names = new WeakMap();
   /** Of waiting versions: the stored ones that they or their waiting predecessors remove. @type {WeakMap<object, readonly object[]>} */
   #hidden = new WeakMap();
+  /** The numbers that waiting versions have named, also of strokes that have not arrived. */
+  #replaced = new NumberRanges();
   /** By the op of a stroke that was published again: its first op. @type {Map<number, number>} */
   #firstOps = new Map();
   /** The batches that are running, the innermost last. Each has the next fields of shapes, by id. @type {Map<string, any>[]} */
@@ -366,8 +368,9 @@ export class Editor extends Emitter {
     const stored = lowestCopies(this.#drawing.versions(name));
     const next = this.#drawing.latest(name);
     if (!next || next.origin) return stored;
-    // An own version with a lower op can be concurrent too: a page that crashed may have sent it.
-    return [...stored.filter((one) => !this.#hidden.get(next)?.includes(one)), next];
+    // Not each own version with a lower op is replaced: a page that crashed may have sent it.
+    const isReplaced = (one) => this.#hidden.get(next)?.includes(one) || this.#replaced.has(one);
+    return [...stored.filter((one) => !isReplaced(one)), next];
   }
 
   /** @internal @param {readonly (import('./drawing.js').Stroke | OwnStroke)[]} strokes @returns {Change[]} */
@@ -506,6 +509,7 @@ export class Editor extends Emitter {
   #keepWaiting(stroke) {
     this.#prepare(stroke);
     this.#waiting.set(stroke.op, stroke);
+    this.#replaced.add(stroke.removes);
     this.#waitingList = undefined;
     this.#names.delete(stroke);
     this.#names.set(stroke, this._nameOf(stroke));
@@ -535,6 +539,7 @@ export class Editor extends Emitter {
     const same = this.#same;
     this.#same = Infinity;
     this.#shapes.refresh(this.#drawing._touched);
+    if (!this.#waiting.size) this.#replaced = new NumberRanges();
     const changed = this.#shapes.takeChanged();
     if (changed.size) this.emit('shapes', changed);
     if (same < Infinity) this.emit('changed', Math.min(same, this.#drawing._size));
