@@ -642,7 +642,7 @@ void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber&
 void Subscriptions::end_newest(Client& client, ChannelLog& log, Subscriber& subscriber) {
   const Count& count = *subscriber.count;
   const bool complete = subscriber.is_exact && count.holds(log, {}) && orphans_.may_complete(log, count.at.heads);
-  turn_.emit(SendLive{client.conn, log.name, *subscriber.cursor, complete});
+  turn_.emit(SendLive{client.conn, log.name, told_cursor(client.conn, log, *subscriber.cursor), complete});
   subscriber.told_live = true;
   subscriber.told_complete = complete;
   subscriber.count.reset();

@@ -62,6 +62,23 @@ it('the cursor of another channel, prefix or list hides nothing', async () => {
   assert.equal((await httpGet(`${node.http}/channels?prefix=other&after=plan`)).status, 400);
 });
 
+it('a reader gets a labelled cursor wherever it starts', async () => {
+  const labels = (/** @type {object} */ cursor) => Object.keys(cursor).filter((name) => name.endsWith('~identity'));
+  const expected = labels(await draw('starts', 1, 2, 3));
+  assert.equal(expected.length, 1);
+  for (const start of [{}, { last: 1 }, { last: 9 }, { since: 1 }]) {
+    const wire = await Wire.open(node.ws);
+    const subscribed = await wire.ask({ type: 'subscribe', id: 1, channel: 'starts', ...start });
+    const live = await wire.next('live');
+    await wire.close();
+    const query = new URLSearchParams(start);
+    const page = await pageOf(node, 'starts', `${query}`);
+    for (const { cursor } of [subscribed, live, page]) assert.deepEqual(labels(cursor), expected, `${query}`);
+    const poll = await answerOf(node, `starts/events?once=1&wait=0&${query}`);
+    for (const id of poll.text.match(/^id:.*/gm)) assert.ok(id.includes(expected[0]), `${query}: ${id}`);
+  }
+});
+
 it('a program can clear a drawing by listing each entry of its cursor', async () => {
   const entries = Object.entries(await draw('cleared', 1, 2));
   await publish(node, 'cleared', { removes: Object.fromEntries(entries.map(([origin, seq]) => [origin, [[1, seq]]])) });
