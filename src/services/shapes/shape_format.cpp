@@ -193,4 +193,9 @@ std::string Shape::data(std::string_view id, StepOps step) const {
   return json.end_object().take();
 }
 
+bool has_any_field(std::string_view fields, const std::vector<std::string>& names) {
+  const Members members = members_of(fields);
+  return std::any_of(names.begin(), names.end(), [&](const std::string& name) { return members.count(name) != 0; });
+}
+
 }  // namespace inkmesh::shapes

@@ -71,4 +71,7 @@ class Shape {
   Stamp latest_ = 0;  ///< the highest of all stamps
 };
 
+/// True if the JSON object has a field with one of these names.
+bool has_any_field(std::string_view fields, const std::vector<std::string>& names);
+
 }  // namespace inkmesh::shapes

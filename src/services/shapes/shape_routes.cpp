@@ -6,6 +6,7 @@
 #include "base/json_scanner.h"
 #include "base/utf8.h"
 #include "server/http.h"
+#include "services/shapes/shape_format.h"
 #include "wire/json_fields.h"
 #include "wire/readable.h"
 
@@ -67,6 +68,8 @@ Change shape_change_of(std::string_view method, std::string id, const wire::Json
     if (name.kind != JsonKind::string) throw BadRequest(expected);
     change.unset.push_back(string_in(name));
   });
+  if (shapes::has_any_field(change.fields, change.unset))
+    throw BadRequest("a field cannot be both in fields and in unset");
   return change;
 }
 

@@ -36,6 +36,7 @@ const puts = (count, fields) => Array.from({ length: count }, (_, n) => ({ metho
 it('each node continues from what another one has acknowledged', async () => {
   const target = `cards/shapes/${encodeURIComponent('a/墨')}`;
   assert.equal(await statusOf(nodes[0], 'PATCH', target, { fields: { x: 0 } }), 404);
+  assert.equal(await statusOf(nodes[0], 'PATCH', target, { fields: { x: 0 }, unset: ['x'] }), 400);
   await call(nodes[0], 'PUT', target, { fields: { title: 'Milk', old: 1 } });
   const fields = { title: 'Milk' };
   for (const node of [...nodes, ...nodes]) {
