@@ -50,7 +50,7 @@ function assertRemovals(history, { first, removal, third, permanent }) {
   assert.deepEqual(entryOf(removal)?.removes, removesOf(first));
   assert.ok(entryOf(permanent), 'the history has the permanent removal');
   for (const { removes } of removals.filter((entry) => entry !== entryOf(removal))) {
-    const listed = Object.entries(removes).filter(([key]) => !/~(outdated|finished|original)$/.test(key));
+    const listed = Object.entries(removes).filter(([key]) => !/~(outdated|finished|resolved|original)$/.test(key));
     assert.deepEqual(Object.fromEntries(listed), removesOf(third, { permanently: true }));
   }
 }

@@ -41,7 +41,7 @@ const keyOf = ({ origin, seq }) => `${origin} ${seq}`;
 
 const asOneLine = (json) => json?.replace(/[\r\n]/g, ' ').replace(/[\u0085\u2028\u2029]/g, (raw) => `\\u${raw.charCodeAt(0).toString(16).padStart(4, '0')}`);
 /** Without the keys that the node adds to a permanent removal. */
-const asSent = (removes) => removes && Object.fromEntries(Object.entries(removes).filter(([name]) => !/~(finished|original)$/.test(name)));
+const asSent = (removes) => removes && Object.fromEntries(Object.entries(removes).filter(([name]) => !/~(finished|resolved|original)$/.test(name)));
 /** From within the head of a response to several batches. */
 const cutSize = (random) => Math.ceil(random.next() < 0.5 ? random.spread(20, 4_000) : random.spread(4_000, 400_000));
 
