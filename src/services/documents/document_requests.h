@@ -12,6 +12,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/close_codes.h"
 #include "inkmesh/problem.h"
 #include "inkmesh/types.h"
 #include "services/yjs/awareness.h"
@@ -49,6 +50,13 @@ struct Rejection {
   std::uint64_t size_limit = 0;  ///< see SendError::limit
   std::optional<ProblemCode> problem = {};
 };
+
+inline Rejection not_stored(std::uint16_t code, const std::string& reason) {
+  return {code, "an edit was not stored: " + reason};
+}
+inline Rejection rejection_of(const yjs::Refusal& refusal) {
+  return not_stored(refusal.too_large ? kCloseTooLarge : kCloseBadRequest, refusal.reason);
+}
 
 /// The beginning of each request.
 struct OfDocument {
@@ -94,6 +102,11 @@ struct EditRequest : OfDocument {
   CheckedUpdatePtr update;
   bool is_step2 = false;  ///< the answer to the node's sync step 1: all that the client has, and the node lacks
 };
+/// The same for an update whose check would delay other clients, see long_edits.h.
+struct LongEdit : OfNewcomer {
+  SharedBytes update;  ///< nobody else holds it
+  bool is_step2 = false;
+};
 /// An update that must not be stored, because its client may not write or because it is invalid.
 struct DroppedEdit : OfDocument {
   std::variant<yjs::Outline, Rejection> update;
@@ -111,7 +124,34 @@ struct StatelessMessage : OfDocument {
   std::optional<std::string> text;  ///< nothing: it was longer than kStatelessBytesMax
 };
 
-using DocumentRequest = std::variant<Admit, Deny, TokenExpired, CloseDocument, SyncRequest, EditRequest, DroppedEdit,
-                                     AwarenessChange, AwarenessRequest, StatelessMessage>;
+using DocumentRequest = std::variant<Admit, Deny, TokenExpired, CloseDocument, SyncRequest, EditRequest, LongEdit,
+                                     DroppedEdit, AwarenessChange, AwarenessRequest, StatelessMessage>;
+
+/// The memory of a request that grows with the client's message.
+inline std::size_t content_bytes(const OfDocument& /*request*/) {
+  return 0;
+}
+inline std::size_t content_bytes(const SyncRequest& request) {
+  return request.vector.size() * sizeof(yjs::Id);
+}
+inline std::size_t content_bytes(const EditRequest& request) {
+  return request.update->bytes.size() + request.update->outline.ranges() * sizeof(yjs::ClockRange);
+}
+inline std::size_t content_bytes(const LongEdit& request) {
+  return request.update->size();
+}
+inline std::size_t content_bytes(const DroppedEdit& request) {
+  const auto* const outline = std::get_if<yjs::Outline>(&request.update);
+  return outline == nullptr ? 0 : outline->ranges() * sizeof(yjs::ClockRange);
+}
+inline std::size_t content_bytes(const AwarenessChange& request) {
+  std::size_t bytes = 0;
+  for (const yjs::AwarenessEntry& entry : request.entries)
+    bytes += sizeof entry + entry.state.size();
+  return bytes;
+}
+inline std::size_t content_bytes(const StatelessMessage& request) {
+  return request.text ? request.text->size() : 0;
+}
 
 }  // namespace inkmesh

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "model/feed.h"
+#include "services/documents/long_edits.h"
 #include "services/documents/person.h"
 
 namespace inkmesh::node {
@@ -64,7 +65,11 @@ class Documents::Parts {
     name->second->take(std::forward<Request>(request));
   }
 
+  /// `long_edits` passes none on.
+  static void handle(LongEdit&& /*edit*/) {}
+
   void on_closed(ConnId conn) {
+    long_edits.flush(conn);
     if (clients.find(conn) == nullptr) return;
     for (auto name = names_.lower_bound({conn, {}}); name != names_.end() && name->first.first == conn;)
       remove_person(name++, true);
@@ -122,6 +127,9 @@ class Documents::Parts {
   AwarenessQueue awareness{context};
   Uploads uploads{context};
   OpenDocuments documents{context, clients, awareness, uploads};
+  LongEdits long_edits{context, [this](DocumentRequest&& request) {
+                         std::visit([this](auto& one) { handle(std::move(one)); }, request);
+                       }};
 
  private:
   using Names = std::map<std::pair<ConnId, std::string>, Person*>;
@@ -221,7 +229,7 @@ void Documents::set_memory(std::uint64_t free_bytes, std::uint64_t documents_byt
 
 void Documents::take(DocumentRequest&& request, MonotonicMs now_ms) {
   parts_->context.now_ms = now_ms;
-  std::visit([this](auto& one) { parts_->handle(std::move(one)); }, request);
+  parts_->long_edits.take(std::move(request));
 }
 
 void Documents::take(DocumentNews&& news, MonotonicMs now_ms) {
@@ -250,7 +258,7 @@ void Documents::hurry() {
 }
 
 bool Documents::has_uploads() const {
-  return !parts_->uploads.is_idle() || parts_->context.held_edits != 0;
+  return !parts_->uploads.is_idle() || parts_->context.held_edits != 0 || !parts_->long_edits.empty();
 }
 
 void Documents::advance(MonotonicMs now_ms, bool node_is_away, bool lacks_only_witnesses) {

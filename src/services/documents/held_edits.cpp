@@ -59,7 +59,7 @@ bool HeldEdits::needs_review(const EditRequest& edit, const Document& document) 
 bool HeldEdits::add(const EditRequest& edit) {
   edits_.push_back({edit});
   ++context_.held_edits;
-  bytes_ += kHeldEditBytes + edit.update->bytes.size() + edit.update->outline.ranges() * sizeof(yjs::ClockRange);
+  bytes_ += kHeldEditBytes + content_bytes(edit);
   return memory_.set_for_messages(bytes_);
 }
 

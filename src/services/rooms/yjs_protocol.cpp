@@ -24,6 +24,7 @@
 #include "server/client_protocol.h"
 #include "server/http.h"
 #include "server/refusal_texts.h"
+#include "services/documents/document_settings.h"
 #include "services/rooms/document_needs.h"
 #include "services/rooms/oversize_retries.h"
 #include "services/rooms/room_routes.h"
@@ -80,10 +81,6 @@ Reply close_with(std::uint16_t code, std::string_view reason) {
 
 Reply close_with(const Rejection& rejection) {
   return close_with(rejection.code, coded_reason(rejection.reason, rejection.problem));
-}
-
-Rejection not_stored(std::uint16_t code, const std::string& reason) {
-  return {code, "an edit was not stored: " + reason};
 }
 
 /// True if the client's next token is likely to be accepted.
@@ -569,6 +566,8 @@ class YjsProtocol : public ClientProtocol {
   }
 
   Reply store(ClientState& client, const NamedRoom& room, std::string_view update, bool is_step2) {
+    if (update.size() > node::DocumentSizes().read_here_bytes)
+      return report(client, room, LongEdit{{}, std::make_shared<const std::string>(update), is_step2});
     auto checked = CheckedUpdate::check(update);
     if (const auto* refusal = std::get_if<yjs::Refusal>(&checked)) return drop(client, room, *refusal, is_step2);
     return report(client, room, EditRequest{{}, std::move(std::get<CheckedUpdatePtr>(checked)), is_step2});
@@ -579,7 +578,7 @@ class YjsProtocol : public ClientProtocol {
     DroppedEdit dropped;
     dropped.is_step2 = is_step2;
     if (const auto* refusal = std::get_if<yjs::Refusal>(&update)) {
-      dropped.update = not_stored(refusal->too_large ? kCloseTooLarge : kCloseBadRequest, refusal->reason);
+      dropped.update = rejection_of(*refusal);
     } else {
       dropped.update = std::move(std::get<yjs::Outline>(update));
     }

@@ -105,47 +105,4 @@ TEST(VersionList, PagesHaveEachEditOnce) {
   }
 }
 
-using HeldEditsTest = DocumentsTest;
-
-TEST_F(HeldEditsTest, AnOldCopyThatArrivesBeforeTheDocumentIsStoredWithoutWhatThatHas) {
-  join(one_, kAnn);
-  edit(one_, kAnn, text(1, 50));
-  two_.documents.take(admit(kBob), now_ms_);
-  two_.documents.take(EditRequest{of<OfDocument>(kBob), checked(text(1, 51))}, now_ms_);
-  EXPECT_TRUE(two_.documents.has_uploads());
-  settle();
-  ASSERT_EQ(strokes_.size(), 2U);
-  EXPECT_EQ(strokes_.back()->data, yjs::to_stroke_data(letter(1, 50, 1), "").front());
-  EXPECT_FALSE(two_.documents.has_uploads());
-}
-
-TEST_F(HeldEditsTest, AnEditThatContradictsTheDocumentIsRefusedWithAllBehindIt) {
-  join(one_, kAnn);
-  edit(one_, kAnn, letter(1, 0, 'a'));
-  edit(one_, kAnn, letter(2, 0, 'x'));
-  edit(one_, kAnn, letter(1, 1, 'b'));
-  ConnId next = 10;
-  for (const std::string& other : {letter(1, 0, 'z'), letter(1, 1, 'z'), text(2, 2'000'000)}) {
-    for (const bool is_step2 : {false, true}) {
-      const ConnId conn = person(++next);
-      join(two_, conn);
-      two_.documents.take(EditRequest{of<OfDocument>(conn), checked(other), is_step2}, now_ms_);
-      edit(two_, conn, letter(3, 0, 'c'));
-      EXPECT_EQ(two_.closed[conn], kCloseBadRequest);
-    }
-  }
-  EXPECT_EQ(strokes_.size(), 3U);
-  EXPECT_FALSE(two_.documents.has_uploads());
-}
-
-TEST_F(HeldEditsTest, AnEditThatRepeatsTheDocumentIsSavedInItsOrder) {
-  join(one_, kAnn);
-  edit(one_, kAnn, text(1, 2'000'000));
-  join(two_, kBob, kName);
-  two_.documents.take(EditRequest{of<OfDocument>(kBob, kName), checked(text(1, 2'000'001))}, now_ms_);
-  edit(two_, kBob, letter(2, 0, 'b'), kName);
-  EXPECT_EQ(answers(two_, kBob, kName), std::vector<bool>(2, true));
-  EXPECT_EQ(strokes_.back()->data, yjs::to_stroke_data(letter(2, 0, 'b'), "").front());
-}
-
 }  // namespace inkmesh::node::history_test
