@@ -153,17 +153,17 @@ endforeach()
 set(seeds_max 500)
 foreach(rare
     answer_before_heads=43
-    apply_deleted=207
+    apply_deleted=210
     count_dead_copies=153
     delete_half=65
-    gap_without_marks=22
-    gap_without_ops=66
-    gap_without_removes=22
+    gap_without_marks=39
+    gap_without_ops=140
+    gap_without_removes=39
     give_away_as_home=400
-    give_up_at_once=71
-    hash_past_lost_stroke=16
-    ignore_reported_duplicates=129
-    keep_duplicate=17
+    give_up_at_once=106
+    hash_past_lost_stroke=149
+    ignore_reported_duplicates=159
+    keep_duplicate=24
     keep_refused_strokes=48
     miss_sessions=673
     number_again_after_giving=68
@@ -172,7 +172,7 @@ foreach(rare
     send_without_room=47
     stop_at_last_gap=18
     take_for_same_process=78
-    take_rest_for_new=16
+    take_rest_for_new=28
     take_whole_gap=15
     tell_own_history_only=29
     tell_what_a_late_node_has=118)
