@@ -4,11 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster, projectRoot } from '../../tests/e2e/support/cluster.mjs';
+import { until } from '../../tests/e2e/support/process.mjs';
 import { Wire } from '../../tests/e2e/support/wire.mjs';
 import { figure } from './figure.mjs';
 import { UNLIMITED, askAll, call, command, penStroke, writeStrokes } from './support/growth.mjs';
 
 const [STROKES, DRAWINGS, FILES, FILE_BYTES] = [500_000, 20_000, 40, 10_000_000];
+const KEPT_CHANNELS = 2; // `drawn` and the deletions
 const WAIT_MS = 300_000;
 
 const service = await readFile(path.join(projectRoot, 'deploy/inkmesh@.service'), 'utf8');
@@ -48,6 +50,8 @@ try {
     for (const each of cluster.nodes) each.start();
     await cluster.ready();
   }
+  const stored = async (/** @type {any} */ each) => JSON.parse(`${await call(each, '/status')}`).channels;
+  for (const each of cluster.nodes) await until(`${each.id} has erased the deleted drawings`, async () => await stored(each) <= KEPT_CHANNELS, WAIT_MS);
 } finally {
   await cluster.stop();
 }

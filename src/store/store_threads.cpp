@@ -429,6 +429,12 @@ std::optional<StoreThreads::Query> StoreThreads::next_query(Queue& queue) {
   MutexLock lock(queue.mutex);
   while (queue.queries.empty() && !queue.worker.stopping())
     queue.worker.wait(lock);
+  // Thousands may wait, each for a commit of its own. The next process finds them again, as it does after a crash.
+  const auto can_wait = [](const Query& query) {
+    return std::holds_alternative<Erase>(query) || std::holds_alternative<Compact>(query);
+  };
+  while (queue.worker.stopping() && !queue.queries.empty() && can_wait(queue.queries.front()))
+    queue.queries.pop_front();
   if (queue.queries.empty()) return std::nullopt;
   std::optional<Query> query(std::move(queue.queries.front()));
   queue.queries.pop_front();

@@ -54,7 +54,7 @@ class StoreThreads {
 
   /// `store` must outlive the object. With Durability::async a group is committed every `commit_interval_ms`.
   StoreThreads(DiskStore& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer, Fatal fatal);
-  /// Commits and answers all requests that wait, then joins the threads.
+  /// Commits and answers all requests that wait, except erasures and compactions, then joins the threads.
   ~StoreThreads();
   StoreThreads(const StoreThreads&) = delete;
   StoreThreads& operator=(const StoreThreads&) = delete;

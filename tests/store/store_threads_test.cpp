@@ -404,6 +404,27 @@ TEST(StoreThreads, TheDestructorCommitsAndAnswersAllRequests) {
   EXPECT_EQ(answers.waiting(), 51U);
 }
 
+TEST(StoreThreads, TheDestructorLeavesWaitingErasuresToTheNextProcess) {
+  struct SlowStore : FakeTables {
+    Erased erase(const Channel& channel) override {
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+      return FakeTables::erase(channel);
+    }
+  } store;
+  constexpr std::size_t erasures = 3'000;
+  Answers answers;
+  {
+    StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+    for (std::size_t i = 0; i < erasures; ++i)
+      threads.submit(Erase{"drawing_" + std::to_string(i)});
+    threads.submit(AskIndex{7, PutToRest{}});
+  }
+  EXPECT_LT(answers.waiting(), erasures);
+  while (answers.waiting() > 1)
+    answers.next<Erased>();
+  EXPECT_EQ(answers.next<IndexAnswered>().ticket, 7U);
+}
+
 TEST(StoreThreads, AsyncCommitsAtMostOneGroupInEachInterval) {
   GatedStore store;
   Answers answers;
