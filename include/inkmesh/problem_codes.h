@@ -100,7 +100,7 @@
   X(right_missing, refusal, "The token lacks a right that the request needs.", "Use a token with that right.") \
   X(right_needs_token, refusal, "The client has sent no token, and `auth.anonymous` lacks a right that the request needs.", "Send a token with that right.") \
   X(document_deleted, refusal, "The Yjs document was deleted.", "Discard local copies, and use another room.") \
-  X(update_contradicts, refusal, "A posted Yjs update has other content than the document under the same `clientID` and clocks.", "Give a changed template a new `clientID`.") \
+  X(update_contradicts, refusal, "A Yjs update has other content than the document under the same `clientID` and clocks.", "Give a changed template a new `clientID`.") \
   X(version_expired, refusal, "The history of a Yjs document does not reach back to that time, because it has expired or was erased.", "List the versions again.") \
   X(drawing_frozen, refusal, "The drawing is frozen, and the caller lacks `admin` on it.", "Keep the change, and send it again after the drawing is unfrozen.") \
   X(drawing_full, refusal, "A Yjs edit would exceed the drawing's `size_limits`. The limit in bytes follows the code.", "Erase the document's history, or raise the limit.") \
