@@ -128,7 +128,7 @@ class Documents::Parts {
   Uploads uploads{context};
   OpenDocuments documents{context, clients, awareness, uploads};
   LongEdits long_edits{context, [this](DocumentRequest&& request) {
-                         std::visit([this](auto& one) { handle(std::move(one)); }, request);
+                         std::visit([this](auto& one) { this->handle(std::move(one)); }, request);
                        }};
 
  private:
