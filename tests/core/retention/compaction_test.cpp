@@ -649,10 +649,21 @@ TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
 TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
   start({"me", "ws1"}, {{kDrawing, kOther, 5000, 7, 1}});
   Op op = 0;
-  // Otherwise a permanent removal waits for the shapes of its strokes.
+  // A permanent removal waits for a round of catch-up, and for a read of its strokes.
   const auto send = [&](RangeSet::Entries removes) {
-    removes.emplace_back("shapes~continue", RangeSet::Ranges{{1, 1}});
-    return turn({removal(++op, std::move(removes))});
+    Effects effects = turn({removal(++op, std::move(removes))});
+    for (const MonotonicMs end = ms_ + 5'000; ms_ < end && !first<SendError>(effects) && !first<Append>(effects);) {
+      ms_ += 50;
+      std::vector<Event> events{GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"),
+                                Tick{}};
+      for (const Read& read : all<Read>(effects)) {
+        ReadDone nothing;
+        nothing.ticket = read.ticket;
+        events.emplace_back(std::move(nothing));
+      }
+      effects = turn(std::move(events));
+    }
+    return effects;
   };
   const auto first_error = [&](RangeSet::Entries removes) {
     const auto error = first<SendError>(send(std::move(removes)));

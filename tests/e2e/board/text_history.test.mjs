@@ -309,7 +309,9 @@ it('only the teacher has the mark, and her pens down hold for a pupil who comes 
   await hers.keyboard.press('Escape');
   // As an edit that was on its way.
   await his.evaluate(() => globalThis.inkmesh.doc.getMap('inkmesh').set('title', 'Late'));
-  await his.waitForFunction(() => globalThis.inkmesh.provider.configuration.websocketProvider.configuration.delay > 1_000);
+  await his.evaluate(() => globalThis.inkmesh.provider.awareness.setLocalStateField('afterEdit', true));
+  await hers.waitForFunction(() => [...globalThis.inkmesh.provider.awareness.getStates().values()].some(({ afterEdit }) => afterEdit));
+  assert.ok(await his.evaluate(() => globalThis.inkmesh.provider.hasUnsyncedChanges));
   assert.equal(await hers.getByLabel('Title').inputValue(), '');
   await press(hers, 'Pens down');
   await hers.waitForFunction(() => document.title.startsWith('Late'));
