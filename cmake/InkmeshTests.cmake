@@ -76,20 +76,24 @@ function(inkmesh_link_first program)
   target_link_options(${program} PRIVATE "LINKER:--whole-archive,${files},--no-whole-archive")
 endfunction()
 
-# inkmesh_js_test(NAME FILE [LABELS ...] [FIXTURES ...] [BUSY] [BROWSER] [LONG]): a file for Node's test runner. It finds the
+# inkmesh_js_test(NAME FILE [LABELS ...] [FIXTURES ...] [BUSY] [BROWSER] [LONG] [COSTLY]): a file for Node's test runner. It finds the
 # programs of this build in its environment. Exit status 77 says that this machine does not allow the test.
 #   BUSY     it keeps a core busy for most of its time
 #   BROWSER  it starts Chromium, and gets the label `browser`. Implies BUSY
 #   LONG     it takes more than half a minute, so it starts early
+#   COSTLY   it gets the label `costly`, which only `.ci/run --all` includes
 # A test with the label `soak` runs only with the CTest configuration of that name.
 function(inkmesh_js_test name file)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "BUSY;BROWSER;LONG" "" "LABELS;FIXTURES")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "BUSY;BROWSER;LONG;COSTLY" "" "LABELS;FIXTURES")
   set(slots 1)
   if(arg_BUSY OR arg_BROWSER)
     set(slots 3)
   endif()
   if(arg_BROWSER)
     list(APPEND arg_LABELS browser)
+  endif()
+  if(arg_COSTLY)
+    list(APPEND arg_LABELS costly)
   endif()
   if("released" IN_LIST arg_FIXTURES OR "debian_packages" IN_LIST arg_FIXTURES)
     list(APPEND arg_LABELS last_release)

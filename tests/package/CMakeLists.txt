@@ -16,7 +16,7 @@ set_tests_properties(package.make PROPERTIES
 
 inkmesh_js_test(package.debian package.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.rolling rolling.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
-inkmesh_js_test(package.apply apply.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
+inkmesh_js_test(package.apply apply.test.mjs LONG COSTLY LABELS package e2e FIXTURES debian_packages)
 inkmesh_js_test(package.container container.test.mjs LABELS package e2e)
 inkmesh_js_test(package.compose_files compose_files.test.mjs LABELS package e2e FIXTURES e2e_packages)
 inkmesh_js_test(package.docs docs.test.mjs LABELS package e2e)

@@ -1,6 +1,6 @@
 e2e_test(walk BROWSER LONG LABELS short)
 e2e_test(page_start BROWSER)
 e2e_test(story BROWSER LONG)
-e2e_test(lesson BROWSER LONG)
+e2e_test(lesson BROWSER LONG COSTLY)
 e2e_test(policy BROWSER)
 e2e_test(offline BROWSER)
