@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/cluster/timing.h"
-#include "model/idempotency_keys.h"
 
 namespace inkmesh::core {
 
@@ -74,8 +73,7 @@ MonotonicMs RepeatedPublishes::next_ms() const {
 /// Peers answer questions faster than rounds, so a round for each would pile up in a flood, with its channel in memory.
 void RepeatedPublishes::ask(Publish publish) {
   ChannelLog& log = logs_.at(publish.channel);
-  // Each publish with a key counts as a retry, but few are.
-  const bool has_round = publish.retry && !is_of_key(publish.client, publish.op) && catch_up_.has_room();
+  const bool has_round = publish.retry && catch_up_.has_room();
   if (has_round) catch_up_.request_round(log);
   if (const auto same = by_op_.find(key_of(publish)); same != by_op_.end()) {
     questions_.at(same->second).publishes.push_back(std::move(publish));
