@@ -10,6 +10,8 @@
 #include <queue>
 #include <stdexcept>
 
+#include "base/whole_file.h"
+
 namespace inkmesh::cli {
 namespace {
 
@@ -43,13 +45,7 @@ void Spool::add(std::string_view record) {
 
 bool Spool::write_out() {
   if (!file_) file_ = nameless_file();
-  if (!file_) return false;
-  for (std::string_view rest = unwritten_; !rest.empty();) {
-    const ssize_t count = ::write(file_.get(), rest.data(), rest.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return false;
-    rest.remove_prefix(static_cast<std::size_t>(count));
-  }
+  if (!file_ || write_all(file_.get(), unwritten_, written_) != 0) return false;
   written_ += unwritten_.size();
   std::string().swap(unwritten_);
   return true;
