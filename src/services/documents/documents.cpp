@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/invariant.h"
 #include "model/feed.h"
 #include "services/documents/long_edits.h"
 #include "services/documents/person.h"
@@ -65,8 +66,9 @@ class Documents::Parts {
     name->second->take(std::forward<Request>(request));
   }
 
-  /// `long_edits` passes none on.
-  static void handle(LongEdit&& /*edit*/) {}
+  static void handle(LongEdit&& /*edit*/) {
+    require(false, "a long edit is checked before it is passed on");
+  }
 
   void on_closed(ConnId conn) {
     long_edits.flush(conn);
