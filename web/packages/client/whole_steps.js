@@ -92,6 +92,7 @@ export class WholeSteps {
         this.#waiting.clear();
         this.#copied.clear();
         this.#replay = [];
+        this.#gapped = 0;
         this.#hasDrawing = false;
       });
     }
