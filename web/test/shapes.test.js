@@ -387,6 +387,28 @@ test('a refused change is rolled back, and the other shapes stay on the screen',
   assert.equal(editor.undo(), false);
 });
 
+for (const events of ['ack refusal stroke', 'ack stroke refusal', 'stroke ack refusal', 'stroke refusal ack']) {
+  test(`a stored version is shown again if its successor is refused: ${events}`, async () => {
+    const { editor, network, clock, take, replay, stored } = await reader();
+    editor.updateShape('a', { x: 1 });
+    await clock.advance(1_000);
+    const [{ id, op, data, removes }] = network.last.of('publish');
+    const first = stroke('ws1~a', 4, { client: editor.client.client, op, data, removes });
+    editor.updateShape('a', { x: 2 });
+    const happen = {
+      ack: () => take('ack', { id, origin: 'ws1~a', seq: 4 }),
+      stroke: () => take('strokes', { strokes: [first] }),
+      refusal: () => take('error', { id: network.last.of('publish')[1].id, code: 'forbidden', message: 'no' }),
+    };
+    for (const event of events.split(' ')) {
+      await happen[event]();
+      await clock.advance(1_000);
+    }
+    if (network.last.of('subscribe').length > 1) await replay('full', [...stored, first]);
+    assert.deepEqual(all(editor), { a: { x: 1 }, b: { x: 0 }, c: { x: 0 } });
+  });
+}
+
 test('an undone value does not return when a restored shape meets a change to another field', async () => {
   const ways = [
     (ann) => [ann.undo(), ann.deleteShape('a'), ann.undo()],

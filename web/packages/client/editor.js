@@ -89,6 +89,8 @@ export class Editor extends Emitter {
   #hidden = new WeakMap();
   /** The numbers that waiting versions have named, also of strokes that have not arrived. */
   #replaced = new NumberRanges();
+  /** Whether an own stroke was removed here, since strokes began to wait, before any node had its removal. */
+  #isAhead = false;
   /** By the op of a stroke that was published again: its first op. @type {Map<number, number>} */
   #firstOps = new Map();
   /** The batches that are running, the innermost last. Each has the next fields of shapes, by id. @type {Map<string, any>[]} */
@@ -539,7 +541,7 @@ export class Editor extends Emitter {
     const same = this.#same;
     this.#same = Infinity;
     this.#shapes.refresh(this.#drawing._touched);
-    if (!this.#waiting.size) this.#replaced = new NumberRanges();
+    if (!this.#waiting.size) [this.#replaced, this.#isAhead] = [new NumberRanges(), false];
     const changed = this.#shapes.takeChanged();
     if (changed.size) this.emit('shapes', changed);
     if (same < Infinity) this.emit('changed', Math.min(same, this.#drawing._size));
@@ -567,7 +569,7 @@ export class Editor extends Emitter {
     this.#addToDrawing(strokes);
     // Own strokes that were erased or replaced before their number was known. The client removes them.
     const undone = drawn.filter((stroke) => this.#isOwn(stroke) && this.client._outbox.isCancelled(stroke.op));
-    if (undone.length) this.#addToDrawing(undone.map(({ origin, seq }) => ({ removes: { [origin]: [[seq, seq]] } })));
+    if (undone.length) this.#removeAhead(undone);
     this.#report();
     this.emit('arrived', drawn);
   }
@@ -575,7 +577,7 @@ export class Editor extends Emitter {
   /** @param {import('./outbox_entry.js').Entry} publish */
   #acked({ op, removes, cancelled }, { origin, seq, removed }) {
     // The client removes a stroke that is cancelled or replaced.
-    if (cancelled && !removed) this.#addToDrawing([{ removes: { [origin]: [[seq, seq]] } }]);
+    if (cancelled && !removed) this.#removeAhead([{ origin, seq }]);
     const stroke = this.#waiting.get(op);
     // Until now, a version has only hidden what it replaces.
     if (removes && (stroke || cancelled)) this.#addToDrawing([{ removes }]);
@@ -583,6 +585,11 @@ export class Editor extends Emitter {
     if (removed || this.#isPast({ origin, seq })) this.#endWaiting(op);
     else if (stroke) this.#numbered.add(Object.assign(stroke, { ack: { origin, seq } }));
     this.#report();
+  }
+
+  #removeAhead(strokes) {
+    this.#isAhead = true;
+    this.#addToDrawing(strokes.map(({ origin, seq }) => ({ removes: { [origin]: [[seq, seq]] } })));
   }
 
   #isPast({ origin, seq }) {
@@ -606,8 +613,9 @@ export class Editor extends Emitter {
         this.#steps.rename(name, this._nameOf(again));
       }
     } else {
-      // Brings back what was erased only here. A version has merely hidden its predecessors.
-      if (removes && !(stroke && shapeIn(removes)) && error.code !== 'deleted') this.subscription.restart();
+      // Brings back what was erased only here. A version has merely hidden those predecessors that had their acks.
+      const hasErased = this.#isAhead || (removes && !(stroke && shapeIn(removes)));
+      if (hasErased && error.code !== 'deleted') this.subscription.restart();
       this.emit('refused', error);
     }
     this.#report();
