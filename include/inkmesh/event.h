@@ -125,10 +125,11 @@ struct Publish {
   std::string caller = {};                 ///< for the log, if it removes something permanently: "user ann"
   std::uint64_t share = 0;                 ///< see ConnOpened
   bool replaces = false;                   ///< it is a version of the shape whose stroke it removes
-  RangeSet finished = {};                  ///< only the core sets it: the marks of its finished shapes and resolved ops
-  bool checks_op = false;                  ///< a node that is no home asks its peers for the op, as for a retry
-  bool has_asked_peers = false;            ///< only the core sets it
-  bool replaces_expunged = false;          ///< only the core sets it: nothing is left of the shape that it replaces
+  RangeSet finished = {};          ///< only the core sets it: its finished shapes, resolved ops and further copies
+  Strokes bystanders = {};         ///< only the core sets it: see ShapeIndex::Clashing
+  bool checks_op = false;          ///< a node that is no home asks its peers for the op, as for a retry
+  bool has_asked_peers = false;    ///< only the core sets it
+  bool replaces_expunged = false;  ///< only the core sets it: nothing is left of the shape that it replaces
   /// With `retry`: `client` is only a name that an earlier attempt may have had. If that has no such stroke, this name is used.
   ClientName next_client = {};
   bool lacks_admin = false;  ///< its caller is refused while the drawing is frozen

@@ -5,9 +5,9 @@
 #include <tuple>
 #include <utility>
 
+#include "model/clash_ops.h"
 #include "model/gaps.h"
 #include "model/idempotency_keys.h"
-#include "model/mix.h"
 #include "model/removal_marks.h"
 #include "model/resolved_ops.h"
 
@@ -19,11 +19,6 @@ constexpr std::size_t kWatchedPairsMax = 4000;
 constexpr std::size_t kOrphansPerRemoval = 500;
 
 }  // namespace
-
-Op op_after_clash(Op op, std::uint64_t hash) {
-  // Above the ops of counters and clocks, and far enough below kNumberMax for a client that continues after its highest op.
-  return Op{1} << 52U | mix(mix(op) ^ hash) >> 13U;
-}
 
 void Duplicates::Copy::apply(const RangeSet& removes) {
   if (names_any(removes, origin, seqs)) removal = std::max(removal, Removal::plain);

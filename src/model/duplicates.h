@@ -34,9 +34,6 @@
 
 namespace inkmesh::core {
 
-/// The same at all nodes. `hash`: data_hash() of the stroke's data alone, because two attempts of one publish can differ in `removes`.
-Op op_after_clash(Op op, std::uint64_t hash);
-
 /// The duplicates of one channel whose data can still be read.
 class Duplicates {
  public:

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/reserved_names.h"
+#include "model/clash_ops.h"
 #include "model/removal_marks.h"
 #include "model/resolved_ops.h"
 #include "model/unproven_removals.h"
@@ -62,7 +63,7 @@ std::vector<std::pair<Origin, Seq>> strokes_in(const RangeSet& removes, std::siz
 void ShapeIndex::add(const Stroke& entry) {
   if (entry.data.empty()) return;
   auto [name, number] = finishing_mark(shape_of(entry));
-  Version version{{intern(entry.origin), entry.seq}, entry.ts, intern(entry.client), entry.op,
+  Version version{{intern(entry.origin), entry.seq}, entry.ts, intern(entry.client), entry.op, data_hash(entry.data),
                   {intern(std::move(name)), number}, {}};
   if (replacement_mark_of(entry) != nullptr) {
     has_later_versions_ = true;
@@ -90,6 +91,7 @@ std::vector<const ShapeIndex::Version*> ShapeIndex::expunged_by(const RangeSet& 
     const Version& version = versions_[indexed_];
     by_place_.emplace(std::pair(epoch_of(*version.place.first), version.place.second), indexed_);
     by_shape_.emplace(version.shape, indexed_);
+    if (version.op != 0) by_op_.emplace(std::pair(version.client, version.op), indexed_);
   }
   std::vector<const Version*> expunged;
   for (const auto& [key, ranges] : removal.entries()) {
@@ -108,6 +110,64 @@ RangeSet ShapeIndex::resolved_by(const RangeSet& removal) const {
   for (const Version* const version : expunged_by(removal))
     add_resolved(*version->place.first, version->place.second, *version->client, version->op, marks);
   return RangeSet(std::move(marks));
+}
+
+std::vector<const ShapeIndex::Version*> ShapeIndex::with_op(const ClientName* client, Op op) const {
+  std::vector<const Version*> found;
+  for (auto [next, end] = by_op_.equal_range({client, op}); next != end; ++next)
+    found.push_back(&versions_[next->second]);
+  return found;
+}
+
+std::vector<const ShapeIndex::Version*> ShapeIndex::under_other_ops(const std::vector<const Version*>& expunged,
+                                                                    const RangeSet& removal) const {
+  std::vector<const Version*> copies;
+  std::set<std::pair<const ClientName*, Op>> new_ops;
+  for (const Version* const stroke : expunged) {
+    if (stroke->op >= kFirstOpAfterClash) new_ops.emplace(stroke->client, stroke->op);
+    // A library lists all strokes with the op of the one that it shows, and means only that one.
+    const std::vector<const Version*> same_op = with_op(stroke->client, stroke->op);
+    const bool lists_other_data = std::any_of(same_op.begin(), same_op.end(), [&](const Version* other) {
+      return other->hash != stroke->hash && is_marked(removal, *other->place.first, other->place.second, kExpunged);
+    });
+    if (lists_other_data) continue;
+    for (const Version* const again : with_op(stroke->client, op_after_clash(stroke->op, stroke->hash)))
+      copies.push_back(again);
+  }
+  if (new_ops.empty()) return copies;
+  for (const Version& version : versions_) {
+    if (new_ops.count({version.client, op_after_clash(version.op, version.hash)}) != 0) copies.push_back(&version);
+  }
+  return copies;
+}
+
+ShapeIndex::Clashing ShapeIndex::clashing_with(const RangeSet& removal, const RangeSet& removed) const {
+  Clashing found;
+  std::vector<const Version*> expunged = expunged_by(removal);
+  for (const Version* const copy : under_other_ops(expunged, removal)) {
+    const auto& [origin, seq] = copy->place;
+    if (is_marked(removal, *origin, seq, kExpunged) || is_forgotten(removed, *origin, seq)) continue;
+    found.copies.add(*origin, {seq, seq});
+    expunged.push_back(copy);
+  }
+  add_marked(found.copies, kExpunged);
+  const auto is_gone = [&](const Version* version) {
+    const auto& [origin, seq] = version->place;
+    return found.copies.has(*origin, seq) || removal.has(*origin, seq) || is_forgotten(removal, *origin, seq) ||
+           removed.has(*origin, seq) || is_forgotten(removed, *origin, seq);
+  };
+  std::set<std::pair<const ClientName*, Op>> saved;
+  for (const Version* const stroke : expunged) {
+    const std::vector<const Version*> same_op = with_op(stroke->client, stroke->op);
+    for (const Version* const other : same_op) {
+      const Op new_op = op_after_clash(other->op, other->hash);
+      const auto removes_it = [&](const Version* copy) { return copy->hash == other->hash && is_gone(copy); };
+      if (std::none_of(same_op.begin(), same_op.end(), removes_it) && with_op(other->client, new_op).empty() &&
+          saved.emplace(other->client, new_op).second)
+        found.bystanders.emplace_back(*other->place.first, other->place.second);
+    }
+  }
+  return found;
 }
 
 RangeSet ShapeIndex::finished_by(const RangeSet& removal, const RangeSet& removed) const {

@@ -33,7 +33,7 @@ bool is_finished(const RangeSet& removes, std::string_view shape);
 /// The `removes` of a publish with further names, and with the `HASH~original` by which its retries are recognized.
 std::shared_ptr<const RangeSet> with_added(std::string_view data, const RangeSet& removes, RangeSet added);
 
-/// The versions of all shapes of a channel. It takes 72 bytes for each stroke, and about 200 for each client and each `NAME~replaced`.
+/// The versions of all shapes of a channel. It takes 80 bytes for each stroke, and about 200 for each client and each `NAME~replaced`.
 /// `removed`, in its methods: all `removes` of the channel, and the numbers of its gaps.
 class ShapeIndex {
  public:
@@ -50,10 +50,17 @@ class ShapeIndex {
   /// The `NAME~replaced` of that stroke, or else of a version that has replaced it. Empty: there is neither.
   std::string shape_at(std::string_view origin, Seq seq) const;
   /// The marks of the shapes whose current version `removal` expunges: the one that is shown, or the last one of an erased shape.
-  /// After the first call, which indexes all versions with 130 bytes each, the cost follows the removal.
+  /// After the first call, which indexes all versions with 200 bytes each, the cost follows the removal.
   RangeSet finished_by(const RangeSet& removal, const RangeSet& removed) const;
   /// The marks that record the ops of the strokes that `removal` expunges (resolved_ops.h). It indexes the versions too.
   RangeSet resolved_by(const RangeSet& removal) const;
+  /// What a permanent removal needs if its strokes have shared their ops with other data (clash_ops.h).
+  struct Clashing {
+    RangeSet copies;  ///< to be expunged too: the same strokes under their other ops
+    /// To be published again first, because nodes will take them for duplicates of the expunged ones.
+    std::vector<std::pair<Origin, Seq>> bystanders;
+  };
+  Clashing clashing_with(const RangeSet& removal, const RangeSet& removed) const;
   /// The permanent removal of the remaining versions of finished shapes.
   RangeSet removal_of_finished(const RangeSet& removed) const;
 
@@ -66,6 +73,7 @@ class ShapeIndex {
     TimeUs ts = 0;
     const ClientName* client = nullptr;
     Op op = 0;
+    std::uint64_t hash = 0;  ///< of its data
     Shape shape;
     Place replaced;  ///< the stroke that a later version removes, if that is exactly one
   };
@@ -74,6 +82,10 @@ class ShapeIndex {
     return &*names_.insert(std::move(name)).first;
   }
   std::vector<const Version*> expunged_by(const RangeSet& removal) const;
+  std::vector<const Version*> with_op(const ClientName* client, Op op) const;
+  /// The copies of these strokes from before and after a clash.
+  std::vector<const Version*> under_other_ops(const std::vector<const Version*>& expunged,
+                                              const RangeSet& removal) const;
   static bool expunges_current(const std::vector<const Version*>& versions, const RangeSet& removal,
                                const RangeSet& removed);
 
@@ -84,6 +96,7 @@ class ShapeIndex {
   mutable std::size_t indexed_ = 0;
   mutable std::multimap<std::pair<std::string_view, Seq>, std::size_t> by_place_;  ///< by epoch and number
   mutable std::multimap<Shape, std::size_t> by_shape_;
+  mutable std::multimap<std::pair<const ClientName*, Op>, std::size_t> by_op_;
 };
 
 /// The strokes that `removes` lists under their origins. Empty if they are more than `count_max`.

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "model/clash_ops.h"
 #include "model/deleted_channels.h"
-#include "model/duplicates.h"
 #include "model/removal_marks.h"
 #include "model/shapes.h"
 #include "places.h"

@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 
 #include <cstddef>
+#include <set>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
+#include "model/removal_marks.h"
 #include "plain_readers.h"
 #include "scene.h"
 
@@ -70,6 +73,38 @@ class Partitioned : public SharedName, public testing::Test {
     eraser.remove(kChat, RangeSet({{author.acks().front().origin, {{1, 1}}}}));
     EXPECT_TRUE(acknowledged(eraser, 2_s));
   }
+  /// Removes the strokes of these sizes permanently. `is_published_again`: only those with a new op, or only the others.
+  void expunge(const std::set<std::size_t>& sizes, bool is_published_again, NodeIndex node) {
+    RangeSet removes;
+    for (const StrokePtr& stroke : strokes_with_data()) {
+      if (sizes.count(sizes_of({stroke}).front()) != 0 && (stroke->op != 1) == is_published_again)
+        removes.add(stroke->origin, {stroke->seq, stroke->seq});
+    }
+    ASSERT_FALSE(removes.empty());
+    core::add_marked(removes, core::kExpunged);
+    SimClient& eraser = world.client("eve", node);
+    eraser.remove(kChat, removes);
+    EXPECT_TRUE(acknowledged(eraser, 2_s));
+    world.run_for(3_s);
+  }
+  /// The sizes of the strokes that are still in the drawing or its history.
+  std::set<std::size_t> kept() {
+    std::set<std::size_t> sizes;
+    for (const StrokePtr& stroke : strokes_with_data()) {
+      if (!core::is_forgotten(world.checker().channels().at(kChat).removed, stroke->origin, stroke->seq))
+        sizes.insert(sizes_of({stroke}).front());
+    }
+    return sizes;
+  }
+  Strokes strokes_with_data() {
+    Strokes found;
+    for (const auto& [origin, strokes] : world.checker().channels().at(kChat).strokes) {
+      for (const StrokePtr& stroke : strokes) {
+        if (stroke != nullptr && !stroke->data.empty()) found.push_back(stroke);
+      }
+    }
+    return found;
+  }
   void heal() {
     world.network().heal_all();
     world.run_for(4_s);
@@ -114,6 +149,40 @@ TEST_F(Partitioned, ErasingBothCopiesLeavesTheStrokeThatWasPublishedAgain) {
   eraser.remove(kChat, RangeSet({{first->acks().front().origin, {{1, 1}}}, {second->acks().front().origin, {{1, 1}}}}));
   world.run_for(3_s);
   expect_painted({2});
+}
+
+struct PermanentRemoval {
+  std::set<std::size_t> listed;
+  bool is_published_again = false;
+  std::size_t left = 0;
+};
+
+/// With the node that gets the removal, and whether the drawing is cold by then.
+class RemovedForGood : public Partitioned,
+                       public testing::WithParamInterface<std::tuple<PermanentRemoval, NodeIndex, bool>> {};
+
+TEST_P(RemovedForGood, AllCopiesOfOneStrokeGoAndTheOtherStrokeStays) {
+  const auto& [removal, node, is_cold] = GetParam();
+  heal();
+  if (is_cold) world.run_for(150_s);
+  expunge(removal.listed, removal.is_published_again, node);
+  expect_painted({removal.left});
+  EXPECT_THAT(kept(), testing::ElementsAre(removal.left));
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Clashes, RemovedForGood,
+    testing::Combine(testing::Values(PermanentRemoval{{1}, false, 2}, PermanentRemoval{{2}, false, 1},
+                                     PermanentRemoval{{2}, true, 1}, PermanentRemoval{{1, 2}, false, 2}),
+                     testing::Values(0U, 2U), testing::Bool()));
+
+TEST_F(Partitioned, RemovingTheErasedHiddenCopyForGoodTakesItsStrokeOutOfTheHistory) {
+  heal();
+  erase(*second);
+  world.run_for(3_s);
+  expunge({2}, false, 0);
+  expect_painted({1});
+  EXPECT_THAT(kept(), testing::ElementsAre(1));
 }
 
 TEST_F(Partitioned, TheFirstStrokeIsErasedBeforeTheNodesMeet) {

@@ -10,7 +10,7 @@
 #include "core/cluster/cluster_map.h"
 #include "describe.h"
 #include "inkmesh/core_status.h"
-#include "model/duplicates.h"
+#include "model/clash_ops.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 

@@ -1,28 +1,15 @@
 #include "core/clients/clashes.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 
-#include "model/removal_marks.h"
+#include "model/clash_ops.h"
 
 namespace inkmesh::core {
 namespace {
 
 /// Of one channel, between their read and their commit.
 constexpr std::size_t kClashesAtOnce = 32;
-
-/// Its `removes` are in effect already. It stays a version of its shape.
-Stroke with_new_op(const Stroke& stroke, Op op) {
-  Stroke again;
-  again.client = stroke.client;
-  again.op = op;
-  again.data = stroke.data;
-  again.user = stroke.user;
-  if (const std::string* const shape = replacement_mark_of(stroke))
-    again.removes = std::make_shared<const RangeSet>(RangeSet::Entries{{*shape, {{1, 1}}}});
-  return again;
-}
 
 }  // namespace
 
@@ -55,7 +42,7 @@ void Clashes::end(const ChannelRef& log, const Clash& clash, const StrokePtr& st
              !logs_.lacks_own(*log) && !logs_.pending_op(log->name, clash.client, clash.new_op)) {
     turn_.log(Severity::info, "the client " + clash.client + " has used op " + std::to_string(stroke->op) + " of " +
                                   log->name + " for different data: one of the strokes is stored again with a new op");
-    publisher_.append_uncounted(*log, with_new_op(*stroke, clash.new_op));
+    publisher_.append_uncounted(*log, after_clash(*stroke));
   }
 }
 

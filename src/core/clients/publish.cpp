@@ -6,6 +6,7 @@
 #include "base/reserved_names.h"
 #include "base/size_text.h"
 #include "inkmesh/problem_codes.h"
+#include "model/clash_ops.h"
 #include "model/drawing_size.h"
 #include "model/idempotency_keys.h"
 #include "model/removal_marks.h"
@@ -102,9 +103,12 @@ void Publisher::publish(ChannelLog& log, Publish&& publish) {
   const Asker asker{publish.conn, publish.id, publish.arrived_us};
   const std::string caller = publish.caller;
   const RangeSet finished = publish.finished;
+  const Strokes bystanders = std::move(publish.bystanders);
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
     if (!caller.empty()) turn_.log(Severity::info, caller + " permanently removes " + removed_thing(log.name));
+    for (const StrokePtr& bystander : bystanders)
+      append_uncounted(log, after_clash(*bystander));
     if (!finished.empty()) add_finished(log, finished, *stroke);
     const StrokePtr numbered = append(log, std::move(*stroke));
     acks_.add(log, numbered->origin, {numbered->seq, asker, numbered->ts});

@@ -50,18 +50,21 @@ bool ShapeChecks::inherit(ChannelLog& log, Publish& publish, Wait& wait) {
   bool is_expunged = !replaced.empty();
   for (const auto& stroke : replaced) {
     const auto& [origin, seq] = stroke;
-    std::optional<std::string> shape = std::string();
-    if (replaced.size() == 1 && is_here(stroke)) shape = shape_at(log, origin, seq, wait);
-    if (!shape) return false;
-    if (shape->empty() && is_here(stroke)) {
+    std::string shape;
+    if (replaced.size() == 1 && is_here(stroke)) {
+      const std::optional<StrokePtr> read = stroke_at(log, origin, seq, wait);
+      if (!read) return false;
+      if (*read != nullptr) shape = shape_of(**read);
+    }
+    if (shape.empty() && is_here(stroke)) {
       const Scan* const scan = scan_of(log);
       if (scan == nullptr) return false;
       shape = scan->shapes.shape_at(origin, seq);
-      is_expunged = is_expunged && shape->empty() && is_marked(scan->removed, origin, seq, kExpunged);
+      is_expunged = is_expunged && shape.empty() && is_marked(scan->removed, origin, seq, kExpunged);
     } else {
       is_expunged = false;
     }
-    if (!shape->empty()) shapes.insert(std::move(*shape));
+    if (!shape.empty()) shapes.insert(std::move(shape));
   }
   // Nothing is left of its shape. A permanent removal of its own must still be stored.
   if (is_expunged && !removes_for_good(*publish.removes)) publish.replaces_expunged = true;
@@ -76,10 +79,20 @@ bool ShapeChecks::add_marks(ChannelLog& log, Publish& publish, Wait& wait) {
   if (!catch_up_.up_to_date(log) && !has_caught_up(log, wait)) return false;
   const Scan* const scan = scan_of(log);
   if (scan == nullptr) return false;
-  publish.finished = scan->shapes.resolved_by(*publish.removes);
+  ShapeIndex::Clashing clashing = scan->shapes.clashing_with(*publish.removes, scan->removed);
+  publish.bystanders.clear();
+  for (const auto& [origin, seq] : clashing.bystanders) {
+    const std::optional<StrokePtr> stroke = stroke_at(log, origin, seq, wait);
+    if (!stroke) return false;
+    if (*stroke != nullptr && !(*stroke)->data.empty()) publish.bystanders.push_back(*stroke);
+  }
+  RangeSet removal = *publish.removes;
+  removal.add(clashing.copies);
+  publish.finished = std::move(clashing.copies);
+  publish.finished.add(scan->shapes.resolved_by(removal));
   if (!publish.data.empty() || !publish.removes->of(RangeKey::shapes_continue()).empty()) return true;
   if (!scan->is_damaged) {
-    publish.finished.add(scan->shapes.finished_by(*publish.removes, scan->removed));
+    publish.finished.add(scan->shapes.finished_by(removal, scan->removed));
   } else {
     turn_.log_repeated(Severity::warning, "versions in a damaged drawing",
                        log.name + " has damaged strokes, so a permanent removal ends only the versions that it lists");
@@ -106,22 +119,23 @@ bool ShapeChecks::has_caught_up(ChannelLog& log, Wait& wait) {
   return false;
 }
 
-std::optional<std::string> ShapeChecks::shape_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait) {
+std::optional<StrokePtr> ShapeChecks::stroke_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait) {
   const StrokePtr recent = log.find(origin)->recent(seq);
-  if (recent != nullptr) return shape_of(*recent);
-  if (wait.read == nullptr) {
-    wait.read = std::make_shared<std::optional<Strokes>>();
+  if (recent != nullptr) return recent;
+  std::shared_ptr<std::optional<Strokes>>& answer = wait.reads[{origin, seq}];
+  if (answer == nullptr) {
+    answer = std::make_shared<std::optional<Strokes>>();
     Cursor after;
     if (seq > 1) after.set(origin, seq - 1);
     store_.send(Read{0, log.name, std::move(after), 1, 1, origin, {}, Read::Removed::in_place, true},
-                [this, of = ChannelRef(&log), answer = wait.read](ReadDone&& done) {
+                [this, of = ChannelRef(&log), answer](ReadDone&& done) {
                   *answer = std::move(done.strokes);
                   on_read_();
                 });
   }
-  const std::optional<Strokes>& read = *wait.read;
+  const std::optional<Strokes>& read = *answer;
   if (!read) return std::nullopt;
-  return read->empty() || read->front()->seq != seq ? std::string() : shape_of(*read->front());
+  return read->empty() || read->front()->seq != seq ? nullptr : read->front();
 }
 
 // ---- scans ----------------------------------------------------------------------------------------------------------

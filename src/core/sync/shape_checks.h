@@ -1,7 +1,8 @@
 // Adds to a publish what its sender cannot know of shapes, before the node decides on it:
 //
 //   a replacement (Publish::replaces)    gets the `NAME~replaced` of the stroke that it removes
-//   a permanent removal                  gets the marks of the shapes that it finishes (model/shapes.h), and of its strokes' ops (model/resolved_ops.h)
+//   a permanent removal                  gets the marks of the shapes that it finishes (model/shapes.h), and of its strokes' ops (model/resolved_ops.h).
+//                                        After a clash it also gets the copies of its strokes, and the other strokes with their ops
 //   a later version of a shape           gets nothing, but waits until the node knows the finished shapes
 //
 // The first two need the strokes that they list, so they may wait for a round of catch-up. A single stroke is taken from memory, or read.
@@ -30,7 +31,7 @@ class ShapeChecks : Basics {
   struct Wait {
     MonotonicMs since_ms = 0;  ///< its arrival
     CatchUp::Round round = 0;
-    std::shared_ptr<std::optional<Strokes>> read = {};
+    std::map<std::pair<Origin, Seq>, std::shared_ptr<std::optional<Strokes>>> reads = {};
   };
 
   /// `on_read`: runs when the store has answered, and publishes should be tried again.
@@ -66,8 +67,8 @@ class ShapeChecks : Basics {
   // Each returns false, nothing or null while the publish has to wait.
 
   bool has_caught_up(ChannelLog& log, Wait& wait);
-  /// The shape of a stroke that the log has. Empty: the stroke cannot be read any more.
-  std::optional<std::string> shape_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait);
+  /// A stroke that the log has. Null: it cannot be read any more.
+  std::optional<StrokePtr> stroke_at(ChannelLog& log, const Origin& origin, Seq seq, Wait& wait);
   /// With all appended strokes.
   const Scan* scan_of(ChannelLog& log);
 
