@@ -116,7 +116,7 @@ void Download::combine(Document& document) {
       is_copy ? nullptr : known_, keeps_deleted && may_see_deleted_};
   const yjs::PieceSize size = is_request ? yjs::PieceSize() : piece_size(updates, context_.sizes.piece_bytes);
   job_ = std::make_shared<bool>();
-  // `deleted`: null for a writer.
+  // `deleted`: null if only the deletions that updates name are left out.
   auto job = [this, job = std::weak_ptr(job_), &document, updates = std::move(updates.all), selection, size, is_copy,
               keeps_deleted, position = document.content().position()](yjs::DeletedClocks* deleted) -> DocumentResult {
     if (deleted != nullptr && deleted->is_overfull()) return [&document] { document.wake_later(); };
@@ -131,7 +131,8 @@ void Download::combine(Document& document) {
       if (!job.expired()) send(document, result, is_copy);
     };
   };
-  if (may_see_deleted_) {
+  // Merges keep the content that has lost against a concurrent edit, so a writer could otherwise read it after `history_days`.
+  if (may_see_deleted_ && (keeps_deleted || document.deletions().is_overfull())) {
     document.worker().run(to_.client.share, work, [job = std::move(job)] { return job(nullptr); });
   } else {
     work = document.deletions().run(to_.client.share, work,

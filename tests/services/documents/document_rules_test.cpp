@@ -94,6 +94,21 @@ TEST_P(Readers, GetNoTextThatWasTypedIntoADeletedType) {
   EXPECT_THAT(all_sent(one_, kCem), testing::AllOf(HasSubstr("yyyyy"), Not(HasSubstr("xxxxx"))));
 }
 
+TEST_P(Readers, AndLaterWritersGetNothingThatHasLostAgainstAConcurrentEdit) {
+  using namespace std::string_literals;
+  join(one_, kAnn);
+  // Client 2 types into a text that client 1 has deleted. Clients 3 and 4 set the key v concurrently.
+  for (const std::string& update : {"\1\1\1\0\x27\1\1m\1k\2\1\1\1\0\1"s, "\1\1\2\0\4\0\1\0\5xxxxx\0"s,
+                                    "\1\1\4\0\x28\1\1m\1v\1\x77\5yyyyy\0"s, "\1\1\3\0\x28\1\1m\1v\1\x77\5zzzzz\0"s})
+    edit(one_, kAnn, update);
+  open(two_, kBob);
+  sync(two_, kBob);
+  const std::string sent = all_sent(two_, kBob);
+  EXPECT_THAT(sent, HasSubstr("yyyyy"));
+  for (const char* const lost : {"xxxxx", "zzzzz"})
+    EXPECT_EQ(sent.find(lost) != std::string::npos, GetParam()) << lost;
+}
+
 TEST_P(Readers, GetNoLiveEditThatLosesAgainstAConcurrentOne) {
   using namespace std::string_literals;
   join(one_, kAnn);
