@@ -14,6 +14,7 @@ from manual_results import Results, Run
 PAGES = (Path("README.md"), Path("docs/reference/performance.md"))
 IMAGES = Path("docs/images")
 MARKED = re.compile(r"(<!-- bench:([\w-]+) -->\n).*?(<!-- /bench -->)", re.S)
+BACKLOG = re.compile(r"deliveries: (\d+) lost; (\d+) strokes were not acknowledged")
 
 DRAWINGS = {"mesh-100": 100, "mesh": 300, "mesh-600": 600, "mesh-800": 800, "mesh-1000": 1000, "mesh-1400": 1400}  # by part
 PEOPLE, RATE, NODES = 3, 5, 3  # of these parts: people in a drawing, strokes a second of each, and nodes
@@ -84,8 +85,23 @@ def _markdown(heads: Sequence[str], texts: int, rows: Sequence[Sequence[str]]) -
     return "\n".join("| " + " | ".join(cells) + " |" for cells in (heads, rule, *rows))
 
 
-def _with_failures(text: str, runs: Sequence[Run]) -> str:
-    failed = [f"- Round {run.round} of `{run.part}` failed for `{run.contestant}`: `{run.failure.replace('`', '')}`"
+def _overload(results: Results, run: Run) -> str:
+    """Explains a run that ended with a backlog, if its load exceeds the contestant's own full speed. Otherwise empty."""
+    backlog = BACKLOG.fullmatch(run.failure)
+    offered = DRAWINGS.get(run.part, 0) * PEOPLE * RATE * PEOPLE
+    most = results.median(FULL_SPEED, run.contestant, "deliveries_per_s")
+    if not backlog or not most or offered <= most:
+        return ""
+    # A missing delivery of an acknowledged stroke may be a loss, and inkmesh does not get the benefit of that doubt.
+    if run.contestant.startswith("inkmesh") and int(backlog[1]) > PEOPLE * int(backlog[2]):
+        return ""
+    return (f"{DRAWINGS[run.part]:,} drawings need {offered:,} deliveries a second, and `{run.contestant}` reaches {rounded(most)} "
+            "at full speed. Its rounds that ended with a backlog do not count.")
+
+
+def _with_failures(results: Results, text: str, runs: Sequence[Run]) -> str:
+    failed = ["- " + (_overload(results, run)
+                      or f"Round {run.round} of `{run.part}` failed for `{run.contestant}`: `{run.failure.replace('`', '')}`")
               for run in runs if run.failure]
     return "\n\n".join(filter(None, (text, "\n".join(dict.fromkeys(failed)))))
 
@@ -95,6 +111,8 @@ def _cell(results: Results, row: Row, column: Column) -> str:
     if median is not None:
         return f"{rounded(column.convert(median))} {column.unit}".strip()
     runs = results.of(row.part, row.contestant)
+    if runs and all(_overload(results, run) for run in runs):
+        return "overloaded"
     return "failed" if runs and all(run.failure for run in runs) else "not measured"
 
 
@@ -108,13 +126,13 @@ def _table(results: Results, heads: Sequence[str], columns: Sequence[Column], ro
     cells = [[*row.labels, *(_cell(results, row, column) for column in columns), _rounds(results.of(row.part, row.contestant))]
              for row in rows]
     text = _markdown([*heads, *(column.title for column in columns), "rounds"], len(heads), cells)
-    return _with_failures(text, [run for row in rows for run in results.of(row.part, row.contestant)])
+    return _with_failures(results, text, [run for row in rows for run in results.of(row.part, row.contestant)])
 
 
 def _list(results: Results, heads: Sequence[str], lines: Sequence[tuple[str, Column]]) -> str:
     """A row for each figure of inkmesh, given with its part."""
     cells = [[column.title, _cell(results, Row((), part), column)] for part, column in lines]
-    return _with_failures(_markdown(heads, 1, cells), [run for part, _ in lines for run in results.of(part, "inkmesh")])
+    return _with_failures(results, _markdown(heads, 1, cells), [run for part, _ in lines for run in results.of(part, "inkmesh")])
 
 
 def _reported(results: Results, part: str, heads: Sequence[str], prefix: str = "") -> str:
@@ -122,7 +140,7 @@ def _reported(results: Results, part: str, heads: Sequence[str], prefix: str = "
     runs = results.of(part, "inkmesh")
     units = {name: unit for run in runs for name, unit in run.units.items()}
     if not units:
-        return _with_failures("", runs) or f"`{part}` was not measured."
+        return _with_failures(results, "", runs) or f"`{part}` was not measured."
     return _list(results, heads, [(part, Column(name.removeprefix(prefix), name, unit)) for name, unit in units.items()])
 
 

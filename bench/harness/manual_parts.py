@@ -61,7 +61,6 @@ PARTS = (
     Part("mesh-1000", _each(3, "inkmesh", "nats")),
     Part("mesh-1400", _each(3, "inkmesh", "durable-floor", "nats"), seconds=12, warm=5),
     Part("fifty_nodes", seconds=0, warm=0, other_s=150),
-    Part("large_removal", seconds=0, warm=0, other_s=360),
     Part("fanout", _each(1, "inkmesh", "inkmesh-streams", "bun", "nats", "ws-redis")),
     Part("idle", _each(10, "inkmesh", "bun"), seconds=1, warm=0, other_s=3),
     Part("idle-open", {**_each(10, "inkmesh", "bun"), **_each(1, "inkmesh-streams", "nats", "ws-redis")}, seconds=1, warm=0, other_s=4),
@@ -71,6 +70,8 @@ PARTS = (
     Part("store_size", seconds=0, warm=0, other_s=85, arguments=("pen", "board", "images")),
     Part("documents-saved", _each(1, "inkmesh", "hocuspocus"), warm=NODE_WARM_S, other_s=3),
     Part("documents", _each(1, "inkmesh", "y-websocket"), warm=NODE_WARM_S, other_s=3),
+    # Last, because the disk stays busy after its stores are removed.
+    Part("large_removal", seconds=0, warm=0, other_s=360),
 )
 
 

@@ -68,6 +68,17 @@ class Pages(unittest.TestCase):
         self.assertIn('| core NATS | not stored | failed | failed | failed | 0 of 1 |', text)
         self.assertIn('Round 2 of `mesh` failed for `inkmesh`: `a stroke was lost`', text)
 
+    def test_a_backlog_beyond_the_full_speed_is_an_overload_and_no_loss(self) -> None:
+        def cells(failure: str, full_speed: float) -> str:
+            return block('mesh', [*rounds('mesh', 'inkmesh', failure),
+                                  *rounds('mesh-closed', 'inkmesh', full_speed, figure='deliveries_per_s')])
+
+        backlog = 'deliveries: 300 lost; 100 strokes were not acknowledged'
+        self.assertIn('| overloaded | 0 of 1 |', cells(backlog, 5_000))
+        self.assertIn('need 13,500 deliveries a second, and `inkmesh` reaches 5,000', cells(backlog, 5_000))
+        self.assertIn(backlog, cells(backlog, 14_000))
+        self.assertIn('301 lost', cells('deliveries: 301 lost; 100 strokes were not acknowledged', 5_000))
+
     def test_the_headline_covers_only_loads_at_which_both_ran(self) -> None:
         runs = [*rounds('mesh-100', 'inkmesh', 110), *rounds('mesh-100', 'nats', 100), *rounds('mesh-600', 'inkmesh', 40),
                 *rounds('mesh-600', 'nats', 50), *rounds('mesh-1000', 'inkmesh', 30), *rounds('mesh-1000', 'nats', 'overloaded')]
