@@ -61,7 +61,7 @@ PARTS = (
     Part("mesh-1000", _each(3, "inkmesh", "nats")),
     Part("mesh-1400", _each(3, "inkmesh", "durable-floor", "nats"), seconds=12, warm=5),
     Part("fifty_nodes", seconds=0, warm=0, other_s=150),
-    Part("fanout", _each(1, "inkmesh", "inkmesh-streams", "bun", "nats", "ws-redis")),
+    Part("fanout", _each(3, "inkmesh", "inkmesh-streams", "bun", "nats", "ws-redis")),
     Part("idle", _each(10, "inkmesh", "bun"), seconds=1, warm=0, other_s=3),
     Part("idle-open", {**_each(10, "inkmesh", "bun"), **_each(1, "inkmesh-streams", "nats", "ws-redis")}, seconds=1, warm=0, other_s=4),
     Part("ingest", _each(3, "inkmesh"), seconds=5),
