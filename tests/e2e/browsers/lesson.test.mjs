@@ -79,6 +79,7 @@ function coveredBy(selector) {
 async function putPensDown() {
   await teacher.click('#pens-switch');
   await pupil.sees('#pens-notice', 'You can only watch');
+  await teacher.sees('#pens-switch[aria-pressed=true]'); // until then, her next click puts the pens down again
 }
 
 /** Runs in a page. All that the browser stores for it, except cached files. */
@@ -257,7 +258,7 @@ describe(`a lesson in ${browser}`, () => {
       await putPensDown();
       await pictures('text-pens-down', teacher, pupil);
       assert.deepEqual(await pupil.run(coveredBy, '#pens-notice'), []);
-      await teacher.click('#pens-switch');
+      await teacher.confirm('#pens-switch', ''); // WebKit's driver drops the press of a quick second click
       await pupil.sees('.tiptap[contenteditable=true]');
     });
 

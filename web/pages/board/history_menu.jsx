@@ -11,6 +11,7 @@ export function HistoryEntry() {
     const { title, credential, unsaved, makeRoom } = frame;
     const { subscription } = drawing;
     const access = { readOnly, credential, unsaved, makeRoom, frame };
+    api.setToast(null); // the history's notice would cover its close button
     openHistory({ api, drawing, client, channel, subscription, title, texts, language, ...access });
   };
   return (
