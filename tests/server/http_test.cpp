@@ -321,7 +321,7 @@ TEST_F(Http, EachRequestOfAProxyCountsForItsOwnClient) {
 }
 
 TEST_F(Http, PagesAreSentWithoutFreeMemory) {
-  HttpResponse page;
+  static HttpResponse page;  // the server sends it without a copy, also after this function has ended
   page.body = std::string(9'000'000, 'w');
   files = [&](const std::string& /*path*/, bool /*gzip*/) { return &page; };
   start();
