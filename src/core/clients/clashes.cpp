@@ -14,7 +14,7 @@ constexpr std::size_t kClashesAtOnce = 32;
 }  // namespace
 
 void Clashes::publish(ChannelLog& log) {
-  const std::vector<Clash>& clashes = log.view.duplicates.clashes();
+  const std::vector<Clash>& clashes = log.view.duplicates().clashes();
   for (std::size_t at = 0; at < std::min(clashes.size(), kClashesAtOnce); ++at) {
     const Clash& clash = clashes[at];
     if (logs_.pending_op(log.name, clash.client, clash.new_op)) continue;
@@ -35,7 +35,7 @@ void Clashes::on_read(const ChannelRef& log, const Clash& clash, const ReadDone&
 
 void Clashes::end(const ChannelRef& log, const Clash& clash, const StrokePtr& stroke) {
   at_store_.erase({log, clash.client, clash.new_op});
-  Duplicates& duplicates = log->view.duplicates;
+  Duplicates& duplicates = log->view.watch_duplicates();
   if (stroke == nullptr || log->deleted()) {
     if (duplicates.settle(clash.client, clash.new_op)) on_settled_(*log);
   } else if (duplicates.has_clash(clash.client, clash.new_op) && publisher_.takes_removals() &&

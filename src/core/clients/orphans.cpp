@@ -69,7 +69,7 @@ bool Orphans::may_serve(ChannelLog& log) {
 bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
   if (!log.watches_duplicates()) return true;
   // The store finds a repeated op when it commits the stroke.
-  const Duplicates& found = log.view.duplicates;
+  const Duplicates& found = log.view.duplicates();
   const bool is_checked = may_serve(log) && !log.view.search.is_damaged && log.committed().covers(heads);
   if (is_checked && found.orphans().empty() && found.clashes().empty()) return true;
   awaited_.emplace(&log);
@@ -109,16 +109,17 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
     ChannelLog& log = *appended.log;
     if (!log.watches_duplicates()) continue;
     ViewSearch& state = log.view.search;
+    Duplicates& found = log.view.watch_duplicates();
     const TimeUs ts = earliest_time(*appended.stroke);
-    if (ts <= log.view.duplicates.open().until()) log.suspect_view();
+    if (ts <= found.open().until()) log.suspect_view();
     if (state.is_running) state.oldest_meanwhile = std::min(state.oldest_meanwhile, ts);
     note_shapes(log, *appended.stroke);
-    if (log.view.duplicates.settle(appended.stroke->client, appended.stroke->op)) changed.emplace(&log);
+    if (found.settle(appended.stroke->client, appended.stroke->op)) changed.emplace(&log);
     if (const auto removes = credible_removes(*appended.stroke)) {
       note_unproven(log, *removes);
       if (state.is_running) state.removed_meanwhile.push_back(removes);
-      if (log.view.duplicates.apply(*removes)) changed.emplace(&log);
-      if (log.view.duplicates.needs_search()) log.suspect_view();
+      if (found.apply(*removes)) changed.emplace(&log);
+      if (found.needs_search()) log.suspect_view();
       // Both copies may have been removed long ago, so that only the history has them.
       if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged)) log.suspect_view();
     }
@@ -132,7 +133,7 @@ void Orphans::on_committed(const ChannelLogs::Batch& strokes, const std::vector<
 }
 
 void Orphans::remove(ChannelLog& log) {
-  const Duplicates& found = log.view.duplicates;
+  const Duplicates& found = log.view.duplicates();
   if ((found.orphans().empty() && found.clashes().empty()) || log.view.search.is_running) return;
   log.view.search.remove_again_ms = turn_.ms() + kRemoveAgainMs;
   if (!publisher_.takes_removals()) return;
@@ -207,7 +208,7 @@ void Orphans::finish(Search& search) {
   log.view.search.is_damaged = search.is_damaged && log.last_removal_ts() != 0;
   ++log.view.search.version;
   log.view.on_searched(log, std::move(search.removed), search.gaps);
-  const Duplicates& found = log.view.duplicates = search.finder.finish();
+  const Duplicates& found = log.view.watch_duplicates() = search.finder.finish();
   log.view.search.has_versions = log.view.search.has_versions || search.finder.has_later_versions();
   log.view.permanent.lacks_finished = false;
   log.upkeep.has_duplicates = search.is_damaged || !found.can_be_forgotten();

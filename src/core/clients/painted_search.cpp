@@ -161,7 +161,7 @@ void PaintedSearch::count_plain(Search& search, const Strokes& entries) {
   for (const StrokePtr& entry : entries) {
     const PaintingPlace place = PaintingPlace::of(*entry);
     const bool may_paint = (!request.before || place < *request.before) && view.shows(*entry, &at) &&
-                           !view.duplicates.has_earlier_copy(place);
+                           !view.duplicates().has_earlier_copy(place);
     if (may_paint && !versions_.covers(*request.log, entry->ts)) {
       // As far as this page will need, so that the window is read only once more.
       const std::size_t lacking = std::min(request.count - search.count, entries.size() - 1);

@@ -18,7 +18,7 @@ bool removes_others(const Stroke& entry) {
 }  // namespace
 
 void PlainEvents::pass(const ChannelLog& log, const StrokePtr& entry, Cursor& cursor, DeliverPlain& out) {
-  const bool is_repeated = log.view.duplicates.has_copy_in(*entry, cursor);
+  const bool is_repeated = log.view.duplicates().has_copy_in(*entry, cursor);
   id_.advance(log, *entry, cursor.at(entry->origin));
   move_past(cursor, {entry});
   if (is_repeated) return;

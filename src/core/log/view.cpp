@@ -40,12 +40,22 @@ std::shared_ptr<const RangeSet> without_hash(const std::shared_ptr<const RangeSe
 
 }  // namespace
 
+const Duplicates& View::duplicates() const {
+  static const Duplicates kNone;
+  return duplicates_ != nullptr ? *duplicates_ : kNone;
+}
+
+Duplicates& View::watch_duplicates() {
+  if (duplicates_ == nullptr) duplicates_ = std::make_unique<Duplicates>();
+  return *duplicates_;
+}
+
 // ---- readers --------------------------------------------------------------------------------------------------------
 
 StrokePtr View::for_reader(const StrokePtr& entry, bool may_see_removed, const ViewSnapshot* at) const {
   const Stroke& stroke = *entry;
   const auto is_in = [&stroke](const RangeSet& set) { return !set.empty() && set.has(stroke.origin, stroke.seq); };
-  const bool is_orphan = (stroke.gap == nullptr && is_in(duplicates.orphans())) || duplicates.open().has(stroke) ||
+  const bool is_orphan = (stroke.gap == nullptr && is_in(duplicates().orphans())) || duplicates().open().has(stroke) ||
                          permanent.is_of_finished_shape(stroke);
   const bool is_erased = (!may_see_removed || has_no_history) && !stroke.data.empty() &&
                          (at != nullptr ? is_in(*at->removed) : is_in(removed_.strokes()) || is_in(uncommitted_));
@@ -57,7 +67,7 @@ bool View::shows(const Stroke& entry, const ViewSnapshot* at) const {
   const RangeSet& removed = at != nullptr ? *at->removed : removed_.strokes();
   if (entry.data.empty() || removed.has(entry.origin, entry.seq)) return false;
   return versions == nullptr ||
-         !versions->shapes.hide(entry, removed, duplicates, at != nullptr ? &at->heads : nullptr);
+         !versions->shapes.hide(entry, removed, duplicates(), at != nullptr ? &at->heads : nullptr);
 }
 
 ViewSnapshot View::snapshot(const ChannelLog& log) const {

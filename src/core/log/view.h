@@ -63,9 +63,12 @@ class View {
  public:
   bool has_no_history = false;  ///< no reader gets removed strokes
   PermanentRemovals permanent;
-  Duplicates duplicates;  ///< owner: Orphans
   ViewSearch search;
   std::unique_ptr<KnownVersions> versions;  ///< null until the first plain reader
+
+  const Duplicates& duplicates() const;
+  /// For Orphans and Clashes. Most channels never need any, so they take memory only from this call on.
+  Duplicates& watch_duplicates();
 
   // ---- readers ------------------------------------------------------------------------------------------------------
 
@@ -109,6 +112,7 @@ class View {
  private:
   void forget_compacted(const ChannelLog& log);
 
+  std::unique_ptr<Duplicates> duplicates_;
   RemovedSet removed_;    ///< by committed removals
   RangeSet uncommitted_;  ///< by removals that on_uncommitted() has got
   RangeSet

@@ -238,7 +238,7 @@ void Compaction::on_committed(const ChannelLogs::Batch& strokes, const std::vect
       log.removed_recently += strokes_named(log, *stroke.removes);
       const bool many = log.removed_recently >= std::max(kManyRemoved, log.committed_strokes() / kLargePart);
       // Each node that opens a document reads its whole log.
-      const bool soon = many || !log.view.duplicates.empty() || log.view.has_no_history || is_document(log.name);
+      const bool soon = many || !log.view.duplicates().empty() || log.view.has_no_history || is_document(log.name);
       plan(log, soon ? soon_ms(log) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);
       if (removes_for_good(*stroke.removes, kExpunged)) expunged_.emplace_back(&log);
@@ -299,7 +299,7 @@ void Compaction::require_copies(const ChannelLog& log, const Cursor& upto) const
 
 void Compaction::begin(ChannelLog& log) {
   Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), log.view.due(log)}).first->second;
-  job.is_whole = std::exchange(log.view.needs_whole_compaction, false) || !log.view.duplicates.empty();
+  job.is_whole = std::exchange(log.view.needs_whole_compaction, false) || !log.view.duplicates().empty();
   job.search_version = log.view.search.version;
   if (idle_days(log.name) != 0) job.partner = &logs_.wake(partner_of(log.name), Urgency::background);
   for (const NodeIx home : log.all_homes()) {
