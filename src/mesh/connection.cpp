@@ -44,7 +44,7 @@ Connection::Connection(std::shared_ptr<LinkStream> stream, Intake& intake, Owner
     : stream_(std::move(stream)), intake_(intake), owner_(&owner), message_bytes_max_(kHelloBytesMax) {
   // The connection also works without these options, so errors are ignored.
   asio::error_code ignored;
-  asio::ip::tcp::socket& socket = stream_->socket();
+  net::TcpSocket& socket = stream_->socket();
   socket.set_option(asio::ip::tcp::no_delay(true), ignored);
   const auto timeout_ms = static_cast<unsigned>(kTcpMaxRetransmit.count());
   static_cast<void>(setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms));
@@ -151,7 +151,7 @@ void Connection::write() {
 }
 
 void Connection::await_room() {
-  stream_->socket().async_wait(asio::ip::tcp::socket::wait_write,
+  stream_->socket().async_wait(asio::socket_base::wait_write,
                                [self = shared_from_this()](const asio::error_code& error) {
                                  error || self->owner_ == nullptr ? self->end_writing() : self->write();
                                });
@@ -182,13 +182,13 @@ void Connection::fail() {
 void Connection::close() {
   if (std::exchange(owner_, nullptr) == nullptr) return;
   // If a socket is closed with unread bytes, the kernel may discard bytes that were sent but have not arrived.
-  asio::ip::tcp::socket& socket = stream_->socket();
+  net::TcpSocket& socket = stream_->socket();
   std::array<char, 4096> unread;
   for (int n = 0; n < kDrainReadsMax && recv(socket.native_handle(), unread.data(), unread.size(), MSG_DONTWAIT) > 0;) {
     ++n;
   }
   asio::error_code ignored;
-  socket.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  socket.shutdown(asio::socket_base::shutdown_send, ignored);
   socket.close(ignored);
 }
 

@@ -58,7 +58,7 @@ void Dialler::connect() {
   ++step_;
   if (endpoints_.empty()) failure_ = LinkFailure::unknown_name;
   if (next_endpoint_ >= endpoints_.size()) return retry();
-  connecting_ = std::make_shared<LinkStream>(asio::ip::tcp::socket(parts_.io), parts_.keys.context());
+  connecting_ = std::make_shared<LinkStream>(net::TcpSocket(parts_.io), parts_.keys.context());
   connecting_->socket().async_connect(
       endpoints_[next_endpoint_++], guarded([this, step = step_](const asio::error_code& error) {
         if (step != step_) return;

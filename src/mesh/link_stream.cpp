@@ -15,7 +15,7 @@ int size_for_openssl(std::size_t size) {
 
 }  // namespace
 
-LinkStream::LinkStream(asio::ip::tcp::socket&& socket, std::shared_ptr<access::LinkTls> tls)
+LinkStream::LinkStream(net::TcpSocket&& socket, std::shared_ptr<access::LinkTls> tls)
     : socket_(std::move(socket)), tls_(std::move(tls)) {}
 
 void LinkStream::start_handshake(Side side, OnHandshake then) {
@@ -34,7 +34,7 @@ void LinkStream::on_readable(const asio::error_code& error) {
                                                  : access::tls_call(ssl, [ssl] { return SSL_do_handshake(ssl); }).error;
   if (result == SSL_ERROR_WANT_READ) return socket_.await_input(shared_from_this());
   if (result == SSL_ERROR_WANT_WRITE) {
-    return socket_.async_wait(asio::ip::tcp::socket::wait_write,
+    return socket_.async_wait(asio::socket_base::wait_write,
                               [self = shared_from_this()](const asio::error_code& late) { self->on_readable(late); });
   }
   holds_input_ = SSL_has_pending(ssl) == 1;

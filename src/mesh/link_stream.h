@@ -23,11 +23,11 @@ class LinkStream final : public net::Socket::Reader, public std::enable_shared_f
   using OnHandshake = std::function<void(const Handshake&)>;
 
   /// `tls`: null for plain TCP.
-  LinkStream(asio::ip::tcp::socket&& socket, std::shared_ptr<access::LinkTls> tls);
+  LinkStream(net::TcpSocket&& socket, std::shared_ptr<access::LinkTls> tls);
   LinkStream(const LinkStream&) = delete;
   LinkStream& operator=(const LinkStream&) = delete;
 
-  asio::ip::tcp::socket& socket() {
+  net::TcpSocket& socket() {
     return socket_;
   }
   bool is_encrypted() const {

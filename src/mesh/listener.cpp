@@ -42,7 +42,7 @@ std::unique_ptr<asio::ip::tcp::acceptor> listen_on(asio::io_context& io, const T
 
 class Listener::InboundConnection final : public Connection::Owner {
  public:
-  InboundConnection(Listener& listener, asio::ip::tcp::socket&& socket, std::string address)
+  InboundConnection(Listener& listener, net::TcpSocket&& socket, std::string address)
       : listener_(listener),
         address_(std::move(address)),
         securing_(std::make_shared<LinkStream>(std::move(socket), listener.keys_.context())) {
@@ -209,20 +209,20 @@ Listener::Listener(asio::io_context& io, Intake& intake, const Hello& self, cons
 Listener::~Listener() = default;
 
 void Listener::accept(Acceptor& acceptor) {
-  acceptor.async_accept([this, alive = std::weak_ptr<int>(alive_), &acceptor](const asio::error_code& error,
-                                                                              asio::ip::tcp::socket socket) {
-    if (alive.expired()) return;
-    if (error == asio::error::no_descriptors || error == asio::error::no_memory ||
-        error == asio::error::no_buffer_space || error.value() == ENFILE) {
-      resting_.push_back(&acceptor);
-      return;
-    }
-    if (!error) take(std::move(socket));
-    accept(acceptor);
-  });
+  acceptor.async_accept(
+      io_, [this, alive = std::weak_ptr<int>(alive_), &acceptor](const asio::error_code& error, net::TcpSocket socket) {
+        if (alive.expired()) return;
+        if (error == asio::error::no_descriptors || error == asio::error::no_memory ||
+            error == asio::error::no_buffer_space || error.value() == ENFILE) {
+          resting_.push_back(&acceptor);
+          return;
+        }
+        if (!error) take(std::move(socket));
+        accept(acceptor);
+      });
 }
 
-void Listener::take(asio::ip::tcp::socket&& socket) {
+void Listener::take(net::TcpSocket&& socket) {
   asio::error_code gone;
   const TcpEndpoint from = socket.remote_endpoint(gone);
   if (gone) return;

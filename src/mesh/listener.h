@@ -17,6 +17,7 @@
 #include "mesh/connection.h"
 #include "mesh/intake.h"
 #include "mesh/node_keys.h"
+#include "net/socket.h"
 
 namespace inkmesh::mesh {
 
@@ -61,7 +62,7 @@ class Listener {
   using Acceptor = asio::ip::tcp::acceptor;
 
   void accept(Acceptor& acceptor);
-  void take(asio::ip::tcp::socket&& socket);
+  void take(net::TcpSocket&& socket);
   void refuse(const std::string& address, const std::string& why);
   void make_room();
   void remove_ended();

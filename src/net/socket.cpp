@@ -56,7 +56,7 @@ BIO_METHOD* make_bio_method() {
 
 }  // namespace
 
-Socket::Socket(asio::ip::tcp::socket&& socket) : asio::ip::tcp::socket(std::move(socket)) {}
+Socket::Socket(TcpSocket&& socket) : TcpSocket(std::move(socket)) {}
 
 void Socket::await_input(std::shared_ptr<Reader> reader, bool at_once) {
   if (at_once || !empty_) return asio::post(get_executor(), [reader = std::move(reader)] { reader->on_readable({}); });

@@ -16,8 +16,11 @@
 
 namespace inkmesh::net {
 
+/// Asio's usual socket has a type-erased executor, which takes 56 bytes in the socket and twice that in each wait.
+using TcpSocket = asio::basic_stream_socket<asio::ip::tcp, asio::io_context::executor_type>;
+
 /// All functions run on the one thread that runs the io_context.
-class Socket : public asio::ip::tcp::socket {
+class Socket : public TcpSocket {
  public:
   class Reader {
    public:
@@ -28,7 +31,7 @@ class Socket : public asio::ip::tcp::socket {
     ~Reader() = default;
   };
 
-  explicit Socket(asio::ip::tcp::socket&& socket);
+  explicit Socket(TcpSocket&& socket);
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 

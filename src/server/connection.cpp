@@ -24,7 +24,7 @@ constexpr std::uint32_t kNewcomersOfAddress = 8;
 
 }  // namespace
 
-Connection::Connection(Shard& shard, ConnId id, asio::ip::tcp::socket&& socket, const Origin& origin)
+Connection::Connection(Shard& shard, ConnId id, net::TcpSocket&& socket, const Origin& origin)
     : Transport(std::move(socket)),
       session_(std::make_unique<HttpSession>(*this, shard.shared().memory)),
       shard_(shard),

@@ -13,9 +13,8 @@
 #include <memory>
 #include <string_view>
 
-#include <asio/ip/tcp.hpp>
-
 #include "base/fair_queue.h"
+#include "net/socket.h"
 #include "server/client_memory.h"
 #include "server/http.h"
 #include "server/session.h"
@@ -36,7 +35,7 @@ class Connection final : public Transport, public FairQueue::Member {
     bool is_admin;  ///< it has arrived at ServerSettings::admin
   };
 
-  Connection(Shard& shard, ConnId id, asio::ip::tcp::socket&& socket, const Origin& origin);
+  Connection(Shard& shard, ConnId id, net::TcpSocket&& socket, const Origin& origin);
   ~Connection();
 
   /// Reads the header of the PROXY protocol if a proxy sends one, does the TLS handshake if the shard has a certificate, and then reads a

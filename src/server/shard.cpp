@@ -339,14 +339,14 @@ void Shard::tell_credits() {
 
 void Shard::accept_next(Listener& listener) {
   if (draining_) return;
-  listener.acceptor.async_accept(listener.peer,
-                                 [this, &listener](const asio::error_code& error, asio::ip::tcp::socket socket) {
+  listener.acceptor.async_accept(io_, listener.peer,
+                                 [this, &listener](const asio::error_code& error, net::TcpSocket socket) {
                                    if (error != asio::error::operation_aborted)
                                      on_accepted(listener, error, std::move(socket));
                                  });
 }
 
-void Shard::on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket) {
+void Shard::on_accepted(Listener& listener, const asio::error_code& error, net::TcpSocket&& socket) {
   if (draining_) return;
   if (out_of_descriptors(error)) {
     listener.retry.expires_after(kAcceptRetry);
@@ -365,7 +365,7 @@ void Shard::on_accepted(Listener& listener, const asio::error_code& error, asio:
   accept_next(listener);
 }
 
-void Shard::admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket) {
+void Shard::admit(Door door, const IpAddress& address, net::TcpSocket&& socket) {
   // A trusted proxy's connection counts for the client behind it, which its request names.
   const bool proxy = door == Door::clients && proxies_.contains(address);
   const bool full = shared_.sockets.load(std::memory_order_relaxed) >= limits_.connections + limits_.handshakes;

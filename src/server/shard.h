@@ -21,6 +21,7 @@
 
 #include "base/throttle.h"
 #include "model/split_map.h"
+#include "net/socket.h"
 #include "server/client_memory.h"
 #include "server/client_protocol.h"
 #include "server/client_session.h"
@@ -247,8 +248,8 @@ class Shard {
   void release_throttled(MonotonicMs now_ms);
 
   void accept_next(Listener& listener);
-  void on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket);
-  void admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket);
+  void on_accepted(Listener& listener, const asio::error_code& error, net::TcpSocket&& socket);
+  void admit(Door door, const IpAddress& address, net::TcpSocket&& socket);
   ConnId next_id();
   void end_a_handshake(std::uint64_t newcomer_share);
 

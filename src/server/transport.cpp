@@ -46,13 +46,13 @@ HttpResponse not_encrypted() {
 
 }  // namespace
 
-Transport::Transport(asio::ip::tcp::socket&& socket)
+Transport::Transport(net::TcpSocket&& socket)
     : socket_(std::move(socket)), alive_ms_(monotonic_ms()), fd_(socket_.native_handle()) {}
 
 void Transport::await_bytes(std::size_t count, std::function<void()> then) {
   const int least = static_cast<int>(count);
   setsockopt(fd_, SOL_SOCKET, SO_RCVLOWAT, &least, sizeof least);
-  socket_.async_wait(asio::ip::tcp::socket::wait_read,
+  socket_.async_wait(asio::socket_base::wait_read,
                      [this, keep = shared_from_this(), then = std::move(then)](const asio::error_code& error) {
                        if (error || shut_down_ || closed_) return;
                        const int any = 1;
@@ -106,8 +106,7 @@ void Transport::on_handshake_step(int result) {
     return on_encrypted();
   }
   if (result != SSL_ERROR_WANT_READ && result != SSL_ERROR_WANT_WRITE) return on_input_ended();
-  const auto room =
-      result == SSL_ERROR_WANT_READ ? asio::ip::tcp::socket::wait_read : asio::ip::tcp::socket::wait_write;
+  const auto room = result == SSL_ERROR_WANT_READ ? asio::socket_base::wait_read : asio::socket_base::wait_write;
   socket_.async_wait(room, [this, keep = shared_from_this()](const asio::error_code& error) {
     if (closed_ || shut_down_) return;
     error ? on_input_ended() : continue_handshake();
@@ -127,7 +126,7 @@ void Transport::read_encrypted() {
   if (result.error == SSL_ERROR_WANT_READ) return await_input();
   if (result.error != SSL_ERROR_WANT_WRITE) return on_read_failed();
   read_pending_ = true;
-  socket_.async_wait(asio::ip::tcp::socket::wait_write,
+  socket_.async_wait(asio::socket_base::wait_write,
                      [this, keep = shared_from_this()](const asio::error_code& error) { on_readable(error); });
 }
 
@@ -346,14 +345,13 @@ void Transport::finish(SharedBytes frames, std::size_t at) {
 
 void Transport::wait_for_room() {
   if (std::exchange(awaits_room_, true)) return;
-  socket_.async_wait(asio::ip::tcp::socket::wait_write,
-                     [this, keep = shared_from_this()](const asio::error_code& error) {
-                       awaits_room_ = false;
-                       if (error || shut_down_) return;
-                       alive_ms_ = monotonic_ms();
-                       // A write has ended when the socket has all of it: the connection may close then.
-                       if (send_blocked() && finish_rest() && !blocked_) on_written();
-                     });
+  socket_.async_wait(asio::socket_base::wait_write, [this, keep = shared_from_this()](const asio::error_code& error) {
+    awaits_room_ = false;
+    if (error || shut_down_) return;
+    alive_ms_ = monotonic_ms();
+    // A write has ended when the socket has all of it: the connection may close then.
+    if (send_blocked() && finish_rest() && !blocked_) on_written();
+  });
 }
 
 /// False: not all is sent yet.
@@ -382,7 +380,7 @@ void Transport::shut_down(bool at_once) {
   asio::error_code ignored;
   if (awaits_room_) socket_.cancel(ignored);
   if (tls_ && !blocked_) SSL_shutdown(tls_->ssl.get());
-  socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  socket_.shutdown(asio::socket_base::shutdown_send, ignored);
   alive_ms_ = linger_since_ms_ = monotonic_ms();
   if (!read_pending_) await_input();
 }

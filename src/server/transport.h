@@ -28,7 +28,7 @@ namespace inkmesh::server {
 
 class Transport : public net::Socket::Reader, public std::enable_shared_from_this<Transport> {
  public:
-  explicit Transport(asio::ip::tcp::socket&& socket);
+  explicit Transport(net::TcpSocket&& socket);
   Transport(const Transport&) = delete;
   Transport& operator=(const Transport&) = delete;
 

@@ -22,7 +22,7 @@ using asio::ip::tcp;
 
 /// Reads up to four bytes each time that it is called.
 struct Collector final : Socket::Reader, std::enable_shared_from_this<Collector> {
-  explicit Collector(tcp::socket&& connected) : socket(std::move(connected)) {}
+  explicit Collector(TcpSocket&& connected) : socket(std::move(connected)) {}
 
   void await() {
     socket.await_input(shared_from_this());
@@ -51,7 +51,7 @@ class Sockets : public ::testing::Test {
     tcp::acceptor acceptor(io_, {asio::ip::address_v4::loopback(), 0});
     peer_.connect(acceptor.local_endpoint());
     peer_.set_option(tcp::no_delay(true));
-    reader_ = std::make_shared<Collector>(acceptor.accept());
+    reader_ = std::make_shared<Collector>(acceptor.accept(io_));
     reader_->await();
     io_.poll();
     reader_->empty_reads = 0;
