@@ -106,7 +106,7 @@ class Subscriptions : Basics {
 
  private:
   /// `following` exactly while FanOut lists it so.
-  enum class State { replaying, following, paused };
+  enum class State : std::uint8_t { replaying, following, paused };
   /// Of a plain stream, while it does not follow.
   struct PlainReplay {
     PlainEvents events;
@@ -115,19 +115,19 @@ class Subscriptions : Basics {
     bool has_skipped = false;              ///< the walk has left out an origin with a damaged record
   };
   struct Subscriber {
-    State state = State::replaying;
     RequestId id = 0;
     Mode mode = Mode::full;
+    std::uint32_t last = 0;        ///< with Mode::last
     std::uint64_t generation = 0;  ///< tells the store's answer to an earlier subscription
     /// Strokes up to here were sent. Nothing: the start is not known yet. Not kept while following.
     std::optional<Cursor> cursor;
     std::optional<TimeUs> since;  ///< it begins at this time
-    std::uint32_t last = 0;       ///< with Mode::last
     Seq own_head = 0;             ///< with Mode::live: the last stroke that this process had numbered at the request
     Ticket search = 0;            ///< of PaintedSearch, while it looks for the start
     /// With Mode::last, until the first `live`, which has the heads of the count. Null if the subscriber gets the whole drawing.
     std::unique_ptr<Count> count;
     std::unique_ptr<PlainReplay> plain;
+    State state = State::replaying;
     bool has_waited = false;      ///< for the channel's history, if it needs that
     bool is_unchecked = false;    ///< `cursor` is still as the client has sent it, and may not fit
     bool is_exact = false;        ///< `count` was of the complete history, and still holds

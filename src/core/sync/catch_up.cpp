@@ -410,12 +410,14 @@ bool CatchUp::pull_rest(ChannelLog& log, State& state, std::size_t at) {
   }
   std::swap(state.pulls.front(), state.pulls[at]);
   PullInFlight& pull = state.pulls.front();
+  if (state.reached == nullptr) state.reached = std::make_unique<Cursor>();
+  Cursor& reached = *state.reached;
   // A full store refuses strokes again and again: without progress there is no next pull.
-  if (pull.exclusive && state.reached.covers(have)) return false;
-  if (!state.reached.covers(have)) state.fetching_until_ms = turn_.ms() + kAnswerMs;
-  if (!pull.exclusive) state.reached = Cursor{};
+  if (pull.exclusive && reached.covers(have)) return false;
+  if (!reached.covers(have)) state.fetching_until_ms = turn_.ms() + kAnswerMs;
+  if (!pull.exclusive) reached = Cursor{};
   pull.exclusive = true;
-  state.reached.merge(have);
+  reached.merge(have);
   send(log, pull);
   return true;
 }

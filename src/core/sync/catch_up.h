@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "core/cluster/sweep.h"
@@ -124,18 +125,15 @@ class CatchUp : Basics {
   struct State {
     std::vector<PullInFlight> pulls;            ///< at most one for each peer
     std::map<Origin, RemoteHead> remote_heads;  ///< past ours
-    bool queued = false;                        ///< waits for one of the node's pulls
     // The present round.
     Round round = 0;
-    bool running = false;
     std::uint64_t sessions = 0;   ///< of all peers, when it began
     std::vector<NodeIx> holders;  ///< that have yet to be asked; the next one last
     std::size_t pulls_max = 1;
-    std::vector<NodeIx> answered;  ///< holders that have no more, and lost nothing; ascending
-    Cursor found;                  ///< their heads
-    std::vector<NodeIx> vouching;  ///< those of them that are up to date
-    bool home_answered = false;
-    Cursor reached;  ///< how far the exclusive pulls have come
+    std::vector<NodeIx> answered;     ///< holders that have no more, and lost nothing; ascending
+    Cursor found;                     ///< their heads
+    std::vector<NodeIx> vouching;     ///< those of them that are up to date
+    std::unique_ptr<Cursor> reached;  ///< how far the exclusive pulls have come; null until the first one
     MonotonicMs fetching_until_ms = 0;
     // The results of the rounds.
     Round requested = 0;           ///< the latest round that is waited for
@@ -145,8 +143,11 @@ class CatchUp : Basics {
     MonotonicMs again_ms = 0;
     MonotonicMs began_ms = 0;
     MonotonicMs used_ms = 0;
-    MonotonicMs look_ms = 0;  ///< its entry in looks_; 0: none
-    bool finished = false;    ///< in finished_
+    MonotonicMs look_ms = 0;     ///< its entry in looks_; 0: none
+    bool queued = false;         ///< waits for one of the node's pulls
+    bool running = false;        ///< the present round
+    bool home_answered = false;  ///< in that round
+    bool finished = false;       ///< in finished_
   };
   using States = std::map<ChannelRef, State, ByHash>;
 
