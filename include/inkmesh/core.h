@@ -108,6 +108,8 @@ class Core {
   bool knows_deletions() const;
   /// False as well while the node may have lost revocations. It must accept no token then.
   bool knows_revocations() const;
+  /// Strokes from before this time are older than `days`, even if a clock is wrong. 0: none is.
+  TimeUs older_than(std::uint32_t days) const;
   /// Valid until the next step().
   const NodeList& list_in_force() const;
   /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.

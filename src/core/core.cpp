@@ -177,6 +177,10 @@ Cursor Core::visible(const Channel& channel) const {
   return log == nullptr ? Cursor() : log->visible();
 }
 
+TimeUs Core::older_than(std::uint32_t days) const {
+  return parts_->witnessed.older_than(days);
+}
+
 bool Core::node_is_away() const {
   // A node that was cut off a moment ago is silent, and not yet down. A reader has waited for it for kAnswerMs.
   constexpr MonotonicMs silent_ms = core::kAnswerMs - 4 * core::kTickMs;

@@ -24,11 +24,14 @@ inline bool keeps_history(std::string_view channel) {
 }
 
 /// For how long removed strokes of the channel can be read. A document has the rule of its drawing.
-inline std::uint64_t history_minutes(const std::vector<KeepRule>& keep, const Channel& channel) {
-  constexpr std::uint64_t day_minutes = 1440;
+inline std::uint32_t history_days(const std::vector<KeepRule>& keep, const Channel& channel) {
   if (!keeps_history(channel)) return 0;
   const KeepRule* const rule = keep_rule_for(keep, drawing_of(channel));
-  return day_minutes * (rule == nullptr ? kHistoryDays : rule->history_days);
+  return rule == nullptr ? kHistoryDays : rule->history_days;
+}
+inline std::uint64_t history_minutes(const std::vector<KeepRule>& keep, const Channel& channel) {
+  constexpr std::uint64_t day_minutes = 1440;
+  return day_minutes * history_days(keep, channel);
 }
 
 }  // namespace inkmesh::core

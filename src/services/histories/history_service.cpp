@@ -108,9 +108,9 @@ std::unique_ptr<HistoryTask> HistoryService::task_for(const HistoryCall& call, C
   constexpr TimeUs minute_us = 60'000'000;
   const ClusterConfig& config = host_.parts().config;
   const TimeUs now_us = host_.now().wall_us;
-  const HistorySubject subject{call.drawing,
-                               now_us - std::min(now_us, minute_us * core::history_minutes(config.keep, call.drawing)),
-                               opened_bytes_max(config.limits), rule_of_room(config.documents, call.room).keep_deleted};
+  HistorySubject subject{call.drawing,
+                         now_us - std::min(now_us, minute_us * core::history_minutes(config.keep, call.drawing)),
+                         opened_bytes_max(config.limits), rule_of_room(config.documents, call.room).keep_deleted};
   switch (call.kind) {
     case HistoryCall::Kind::versions:
       return list_versions(subject, call.ts);
@@ -123,6 +123,9 @@ std::unique_ptr<HistoryTask> HistoryService::task_for(const HistoryCall& call, C
     case HistoryCall::Kind::expiry:
       break;
   }
+  // A wrong clock may hide versions for a while, but must not remove them.
+  if (const std::uint32_t days = core::history_days(config.keep, call.drawing); days != 0)
+    subject.horizon = host_.parts().core.older_than(days);
   return expire_recorded_versions(subject);
 }
 

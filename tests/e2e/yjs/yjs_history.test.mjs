@@ -1,8 +1,10 @@
 // The history that nodes keep of each Yjs document: its versions and their authors, who may read it, and how it ends and moves.
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as Y from 'yjs';
+import { buildShim } from '../../faults/host.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
@@ -246,6 +248,26 @@ describe('the end of a history', () => {
     await cluster.ready();
     await until('the nodes remove them', async () => (await dataIn('brief')).length === 0);
     assert.deepEqual(await dataIn('lasting'), [RECORDED]);
+  });
+
+  it('a clock that is a month ahead removes no recorded versions', async (t) => {
+    const alone = await Cluster.start({ nodes: 1, timerScale: 100, settings: { keep: settings.keep } });
+    t.after(() => alone.stop());
+    const [node] = alone.nodes;
+    const strokes = (room) => `${node.http}/channels/yjs:${room}/strokes`;
+    const recordedIn = async (room) => (await (await fetch(`${strokes(room)}?removed=1`)).json()).strokes.filter(({ data }) => data).length;
+    const [lasting, brief] = ['lasting', 'brief'].map((name) => [1, 2, 3, 4].map((number) => name + number));
+    for (const room of [...lasting, ...brief])
+      assert.equal((await fetch(strokes(room), { method: 'POST', body: JSON.stringify({ data: RECORDED }) })).status, 201);
+    await node.stop();
+
+    const control = path.join(alone.folder, 'control');
+    await writeFile(control, BigInt64Array.of(30n * 86_400_000_000_000n, 0n, 0n, 0n, 0n)); // the layout of fault_shim.c
+    Object.assign(alone.env, { LD_PRELOAD: await buildShim(alone.folder), INKMESH_FAULT_CONTROL: control });
+    node.start();
+    await alone.ready();
+    for (const room of brief) await until('the node has looked for old versions', async () => (await recordedIn(room)) === 0);
+    assert.deepEqual(await Promise.all(lasting.map(recordedIn)), [1, 1, 1, 1]);
   });
 });
 
