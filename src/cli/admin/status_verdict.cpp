@@ -113,8 +113,21 @@ class Judge {
     const bool is_absent = problem.code == ProblemCode::peer_down || problem.code == ProblemCode::peer_not_reached;
     if (is_absent && statuses_.count(problem.peer) != 0) {
       unreached_[problem.peer].push_back(observer);
+    } else if (is_absent && !problem.peer.empty()) {
+      add_absent(std::move(problem));
     } else if (problem.code != ProblemCode::standins_in_use || !has_bad_disk(problem.peer)) {
       add_once(verdict_.problems, std::move(problem.text));
+    }
+  }
+
+  /// Nodes word the absence of one peer differently. Those that have seen it running know more.
+  void add_absent(ReportedProblem problem) {
+    const auto [known, is_new] = absent_.try_emplace(problem.peer, verdict_.problems.size(), problem.code);
+    auto& [line, code] = known->second;
+    if (is_new) {
+      verdict_.problems.push_back(std::move(problem.text));
+    } else if (problem.code == ProblemCode::peer_down && std::exchange(code, problem.code) != problem.code) {
+      verdict_.problems[line] = std::move(problem.text);
     }
   }
 
@@ -229,6 +242,8 @@ class Judge {
   std::map<std::string, const NodeStatus*> statuses_;  ///< by id
   NodesByText of_peers_;                               ///< with the nodes that see the problem
   NodesByText unreached_;                              ///< nodes that have answered, with those that miss them
+  /// Nodes that have not answered, with the place and the code of their problem.
+  std::map<std::string, std::pair<std::size_t, std::optional<ProblemCode>>> absent_;
   Verdict verdict_;
 };
 

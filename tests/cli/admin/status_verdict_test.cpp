@@ -98,6 +98,20 @@ TEST(Verdict, ANodeThatHasAnsweredNeedsNoStart) {
                                 HasSubstr("current cluster file"), HasSubstr("restart"))));
 }
 
+TEST(Verdict, ADeadNodeIsOneProblem) {
+  const auto reporting = [](const std::string& id, const std::string& code, const std::string& peer) {
+    return answer(id, R"("problems":[")" + id + " misses " + peer + R"("],"problem_codes":[")" + code +
+                          R"("],"problem_peers":[")" + peer + R"("])");
+  };
+  const NodeAnswer down = reporting("ws1", "peer_down", "ws3");
+  const NodeAnswer restarted = reporting("ws2", "peer_not_reached", "ws3");
+  EXPECT_THAT(judge({down, restarted}).problems, ElementsAre("ws1 misses ws3"));
+  EXPECT_THAT(judge({restarted, down}).problems, ElementsAre("ws1 misses ws3"));
+  EXPECT_THAT(judge({down, reporting("ws2", "peer_down", "ws3")}).problems, ElementsAre("ws1 misses ws3"));
+  EXPECT_THAT(judge({down, reporting("ws2", "peer_down", "ws4")}).problems,
+              ElementsAre("ws1 misses ws3", "ws2 misses ws4"));
+}
+
 /// Judges a status in which one problem about ws2 and one note have this code and this text.
 Verdict verdict_of_code(std::string_view code, const std::string& text) {
   const std::string codes = "[\"" + std::string(code) + "\"]";
