@@ -143,7 +143,7 @@ it('with a mistake in the cluster file, a start fails once and says why', async 
 it('a copy that root has put in place of the drawings works', async () => {
   // The steps of docs/operating/copies.md#copy-one-nodes-store.
   await inside(`systemctl stop inkmesh@ws1
-    mkdir -p /backup && cp -r /var/lib/inkmesh/ws1 /backup/
+    mkdir -p /backup && cp -rL /var/lib/inkmesh/ws1 /backup/
     mv /var/lib/inkmesh/ws1 /var/lib/inkmesh/ws1.before
     cp -r /backup/ws1 /var/lib/inkmesh/ws1
     ln -s /etc/shadow /var/lib/inkmesh/ws1.before/link
