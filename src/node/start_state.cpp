@@ -45,8 +45,10 @@ ClusterConfig with_list_in_force(const ClusterConfig& file, const NodeState& sta
     const NodeSettings* const listed = find_node(file.nodes, id);
     NodeSettings& node = config.nodes.emplace_back(listed != nullptr ? *listed : state.node(id).entry);
     if (node.keys.empty() == is_encrypted(file)) {
-      throw std::runtime_error("nodes: expected a change that removes nodes or turns keys on or off, found both: " +
-                               id + " could not hand off its strokes. Keep its entry until all nodes have restarted");
+      throw std::runtime_error(
+          "nodes: expected a change that removes nodes or turns keys on or off, found both: " + id +
+          " could not hand off its strokes. Keep its entry until all nodes have restarted. "
+          "If it left long ago and this store is from a snapshot, start with --restored");
     }
     if (list.places.empty()) continue;
     node.machine = list.places.at(id).machine;

@@ -273,7 +273,7 @@ int run_tail(const TailArguments& arguments) {
   const ChannelSession session = session_of(arguments, console);
   if (!arguments.before.empty()) {
     if (!arguments.last) throw UsageError("--before needs --last with the number of strokes");
-    // Each position names an origin. Nodes take words such as "null" for an absent parameter, and would send the newest strokes.
+    // Each position names an origin.
     if (arguments.before.find('~') == std::string::npos)
       throw UsageError("--before needs a position that --last has named");
     print_earlier_strokes(session, *arguments.last, arguments.before, console);
