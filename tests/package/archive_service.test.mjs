@@ -30,7 +30,7 @@ it('a single node runs as a service, reloads, and keeps its strokes through an u
   await machine.inside(`echo '{"before":"the upgrade"}' | inkmesh draw http://127.0.0.1:8081 demo - && systemctl reload inkmesh@ws1`);
   const pid = () => machine.inside('systemctl show --value --property MainPID inkmesh@ws1');
   const first = await pid();
-  await machine.inside(commands('Upgrade'));
+  await machine.inside(`${commands('Upgrade')}inkmesh restart ws1`);
   assert.notEqual(await pid(), first);
   assert.match(await machine.inside('inkmesh export http://127.0.0.1:8081 demo'), /the upgrade/);
 
@@ -54,6 +54,7 @@ it('`inkmesh apply` sets up three servers that have only the archive, also if su
 
   const token = "--token \"$(inkmesh token --key /etc/inkmesh/token.secret --channel 'demo=write')\"";
   await cloud.on(last, `echo '"a stroke"' | inkmesh draw https://${NAME} demo - ${token}`);
-  assert.match(await cloud.on(first, commands('Upgrade')), /No problems/);
+  for (const server of servers) await cloud.on(server, commands('Upgrade'));
+  assert.match(await cloud.asUser(last, `inkmesh apply ${NAME}`), /\(3 of 3\), for the program[^]*No problems\. 3 of 3/);
   assert.match(await cloud.on(first, `inkmesh tail https://${NAME} demo --once ${token}`), /a stroke/);
 });
