@@ -115,6 +115,10 @@ sim_run(sim liar_refused_removal 16806 1 --liar)
 sim_run(sim liar_move_compacts 22880 1 --liar)
 # A pause makes a peer look distant, and a removal waits for it.
 sim_run(sim liar_distance 11569 1 --liar)
+# Publishes wait for a hanging disk while their token ends.
+sim_run(sim liar_hang 992 1 --liar)
+# A node publishes a clashing stroke again after its author's token has ended.
+sim_run(sim liar_clash 2364 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

@@ -57,6 +57,10 @@ class Disk {
   /// No write ends until resume(). `reads_too`: no read does either.
   void hang(bool reads_too);
   void resume();
+  /// It hangs, or its writes are delayed.
+  bool is_impaired() const {
+    return writes_hang_ || flush_delay_ != 0;
+  }
   /// Each write takes so much longer.
   void set_flush_delay(SimUs delay) {
     flush_delay_ = delay;

@@ -73,8 +73,13 @@ void RemovalWatch::turn_begins(NodeIndex node, const std::vector<Event>& events)
     } else if (const auto* closed = std::get_if<ConnClosed>(&event)) {
       const auto liar = liars_.find(world_.node(node).origin());
       if (liar != liars_.end() && liar->second == closed->conn) liar_closed_[liar->first] = world_.now();
+    } else if (const auto* publish = std::get_if<Publish>(&event); publish != nullptr && publish->removes != nullptr) {
+      arrivals_[{world_.node(node).origin(), publish->channel, publish->client, publish->op}] = world_.now();
     }
   }
+  // What the node has read in time waits for its disk. check_reach() shows that it takes nothing newer for that.
+  const auto closed = liar_closed_.find(world_.node(node).origin());
+  if (closed != liar_closed_.end() && world_.node(node).disk().is_impaired()) closed->second = world_.now();
 }
 
 void RemovalWatch::turn_ended(NodeIndex node, const Effects& effects) {
@@ -88,10 +93,12 @@ void RemovalWatch::turn_ended(NodeIndex node, const Effects& effects) {
       // A number is used again if the store has refused its stroke. A stroke can also return from a peer.
       if (stroke.origin != own || (numbered_at_.count(place) != 0 && is_known(stroke))) continue;
       numbered_at_[place] = world_.now();
-      const auto closed = stroke.client == kLiar ? liar_closed_.find(own) : liar_closed_.end();
-      const SimUs allowed_us = kAcceptedWithinUs + 12 * world_.options().zone_us;
+      const auto arrival = arrivals_.find({own, stroke.channel, stroke.client, stroke.op});
+      arrived_at_[place] = arrival == arrivals_.end() ? world_.now() : arrival->second;
+      const auto closed =
+          stroke.client == kLiar && !is_after_clash(stroke) ? liar_closed_.find(own) : liar_closed_.end();
       if (closed != liar_closed_.end() && world_.options().pause_every_us == 0 &&
-          world_.now() > closed->second + allowed_us)
+          world_.now() > closed->second + accepted_within())
         world_.checker().violation(stroke.channel, position_of(stroke) + " is accepted long after its token has ended");
     }
   }
@@ -102,6 +109,17 @@ bool RemovalWatch::is_known(const Stroke& stroke) const {
   if (record == world_.checker().channels().end()) return false;
   const auto strokes = record->second.strokes.find(stroke.origin);
   return strokes != record->second.strokes.end() && strokes->second.size() >= stroke.seq;
+}
+
+bool RemovalWatch::is_after_clash(const Stroke& stroke) const {
+  const auto record = world_.checker().channels().find(stroke.channel);
+  return record != world_.checker().channels().end() &&
+         record->second.clashing.count({stroke.client, stroke.op}) != 0 &&
+         record->second.sent.count({stroke.client, stroke.op}) == 0;
+}
+
+SimUs RemovalWatch::accepted_within() const {
+  return kAcceptedWithinUs + 12 * world_.options().zone_us;
 }
 
 SimUs RemovalWatch::numbered_at(const Stroke& stroke) const {
@@ -115,8 +133,11 @@ bool RemovalWatch::has_true_clocks() const {
 
 std::set<std::pair<ClientName, Op>> RemovalWatch::check_reach(const Record& record, const Stroke& removal) const {
   std::set<std::pair<ClientName, Op>> ops;
+  SimUs reach = numbered_at(removal);
+  if (world_.options().pause_every_us == 0 && has_true_clocks())
+    reach = std::min(reach, arrived_at_.at({removal.channel, removal.origin, removal.seq}) + accepted_within());
   for_each_listed(record, *removal.removes, [&](const Stroke& stroke, const RangeKey& target) {
-    const bool is_later = numbered_at(stroke) > numbered_at(removal);
+    const bool is_later = numbered_at(stroke) > reach;
     const bool is_reached = !target.latest() || stroke.ts <= target.latest();
     if (is_later && is_reached && (!target.latest() || has_true_clocks())) {
       world_.checker().violation(stroke.channel,

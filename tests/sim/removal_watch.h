@@ -33,6 +33,10 @@ class RemovalWatch : public TurnObserver {
   using Record = Checker::ChannelRecord;
 
   bool is_known(const Stroke& stroke) const;
+  /// A node has published it again with a new op.
+  bool is_after_clash(const Stroke& stroke) const;
+  /// How long a node with a working disk may take to accept a publish.
+  SimUs accepted_within() const;
   SimUs numbered_at(const Stroke& stroke) const;
   /// Returns the ops of the strokes that the removal may take.
   std::set<std::pair<ClientName, Op>> check_reach(const Record& record, const Stroke& removal) const;
@@ -41,8 +45,11 @@ class RemovalWatch : public TurnObserver {
 
   World& world_;
   std::map<std::tuple<Channel, Origin, Seq>, SimUs> numbered_at_;
+  /// The last time that a removal came to a process. Once it has a number, the same is kept by its place.
+  std::map<std::tuple<Origin, Channel, ClientName, Op>, SimUs> arrivals_;
+  std::map<std::tuple<Channel, Origin, Seq>, SimUs> arrived_at_;
   std::map<Origin, ConnId> liars_;       ///< the liar's connection to each process
-  std::map<Origin, SimUs> liar_closed_;  ///< when that process learned of its end
+  std::map<Origin, SimUs> liar_closed_;  ///< when that process learned of its end, or its disk recovered after that
 };
 
 }  // namespace inkmesh::sim

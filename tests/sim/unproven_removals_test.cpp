@@ -5,6 +5,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "model/removal_marks.h"
@@ -114,6 +116,61 @@ TEST(UnprovenRemovals, ABurstOfGuessesDoesNotWaitForTheStrokes) {
   lesson.world.run_for(10_ms);
   lesson.draw(3);
   lesson.expect_everywhere({1, 2, 3}, {1, 2, 3});
+}
+
+/// A client whose errors are no broken promise.
+struct Guesser : ServerUser {
+  const ClientName& name() const override {
+    return kLiar;
+  }
+  SimUs us_per_kib() const override {
+    return 0;
+  }
+  void receive(std::uint64_t /*session*/, const Effect& effect) override {
+    if (const auto* const refused = std::get_if<SendError>(&effect)) error = refused->code;
+  }
+  void lost(std::uint64_t /*session*/) override {}
+
+  std::optional<ErrorCode> error;
+};
+
+TEST(UnprovenRemovals, AGuessThatWaitsAtTheTeachersNodeMissesWhatIsDrawnMeanwhile) {
+  Guesser guest;
+  Lesson lesson;
+  lesson.draw(1);
+  lesson.world.network().isolate(1);
+  Publish guess;
+  guess.conn = lesson.world.node(0).server().open(guest, 0);
+  guess.id = guess.op = 1;
+  guess.channel = kDrawing;
+  guess.client = guest.name();
+  guess.removes = std::make_shared<const RangeSet>(
+      RangeSet::Entries{{lesson.origin, {{2, 2}}}, {lesson.world.node(1).origin(), {{1, 1}}}});
+  lesson.world.node(0).feed(std::move(guess));
+  lesson.world.run_for(10_ms);
+  lesson.draw(1, 1_s);
+  EXPECT_EQ(guest.error, ErrorCode::bad_message);
+  lesson.expect_everywhere({1, 2}, {1, 2});
+}
+
+TEST(UnprovenRemovals, OneThatWaitsForAHangingDiskTakesOnlyTheEarlierStrokes) {
+  for (const bool permanently : {false, true}) {
+    Options options = calm(3, 3, 2);
+    options.limits.rest_ms = 1000;
+    Lesson lesson(options);
+    lesson.draw(1, 60_s);
+    SimClient& guest = lesson.world.client("guest", 1);
+    guest.set_stay(true);
+    lesson.world.run_for(10_ms);
+    lesson.world.node(1).disk().hang(true);
+    lesson.draw(1, 10_ms);
+    guest.remove(kDrawing, lesson.of_teacher({2, 4}, permanently));
+    lesson.world.run_for(1500_ms);
+    lesson.draw(2);
+    lesson.world.node(1).disk().resume();
+    lesson.expect_everywhere({1, 3, 4}, permanently ? Ops{1, 3, 4} : Ops{1, 2, 3, 4});
+    EXPECT_TRUE(lesson.has_unproven());
+  }
 }
 
 TEST(UnprovenRemovals, ANodeWithoutTheDrawingAsksAndStoresTheRemovalAsItIs) {

@@ -5,6 +5,7 @@
 
 #include "base/reserved_names.h"
 #include "base/size_text.h"
+#include "core/sync/removal_checks.h"
 #include "inkmesh/problem_codes.h"
 #include "model/clash_ops.h"
 #include "model/drawing_size.h"
@@ -166,9 +167,9 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
                    kRoundAgainMs, true};
   }
   if (known) return within_limit(log, removal_of(*known, std::move(publish.user)), publish);
-  if (publish.removes != nullptr) {
-    if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
-  }
+  // RemovalChecks has dealt with the strokes of all other processes.
+  if (publish.removes != nullptr && (publish.removes_undrawn || lists_undrawn(log, logs_.own(), *publish.removes)))
+    return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
   if (must_ask_peers(log, publish)) {
     if (repeated_.has_room(publish.conn)) return std::move(publish);
     return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
@@ -222,17 +223,6 @@ std::optional<Refusal> Publisher::refusal(bool no_room) const {
   if (no_room) return Refusal{ErrorCode::storage_full, kStoreFullText, 5000};
   if (memory_full_) return Refusal{ErrorCode::unavailable, "the node is short of memory", 500};
   if (!logs_.takes_publishes()) return Refusal{ErrorCode::unavailable, "the node's disk is behind", 250};
-  return std::nullopt;
-}
-
-/// RemovalChecks has dealt with the strokes of all other processes.
-std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const RangeSet& removes) const {
-  const OriginLog* const own = log.find_own();
-  for (const auto& [name, ranges] : removes.entries()) {
-    if (ranges.back().last <= (own == nullptr ? 0 : own->appended())) continue;
-    if (name.epoch() == epoch_of(logs_.own()))
-      return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
-  }
   return std::nullopt;
 }
 

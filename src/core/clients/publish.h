@@ -121,7 +121,6 @@ class Publisher : Basics {
   void add_finished(ChannelLog& log, const RangeSet& finished, Stroke& removal);
   bool must_ask_peers(const ChannelLog& log, const Publish& publish) const;
   std::optional<KnownOp> find_op(const Publish& publish) const;
-  std::optional<Refusal> check_removes(const ChannelLog& log, const RangeSet& removes) const;
 
   CatchUp& catch_up_;
   Forwarding& forwarding_;

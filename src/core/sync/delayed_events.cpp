@@ -92,7 +92,7 @@ DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   if (publish == nullptr) return {true};
   publishes_.emplace(OpOfPublish(publish->channel, publish->client, publish->op), publish);
   // Now, and not when its turn comes, or a queue of removals would wait for strokes that are drawn meanwhile.
-  if (log->is_known()) removals_.passes(*log, *publish);
+  if (log->is_known()) removals_.limit_reach(*log, *publish);
   if (!awaits_op) return {true};
   // The entry stays in its place until the answer: it blocks its client's queue.
   store_.send(FindOp{0, publish->channel, publish->client, publish->op},
@@ -192,7 +192,7 @@ void DelayedEvents::resume(ChannelLog& log, const std::function<void(NodeIx, Lin
   auto publish = publishes_.lower_bound(OpOfPublish(log.name, {}, 0));
   for (; publish != publishes_.end() && publish->second->channel == log.name; ++publish) {
     fetch_own(log);
-    removals_.passes(log, *publish->second);
+    removals_.limit_reach(log, *publish->second);
   }
   const auto delayed = messages_.extract(log.name);
   if (delayed.empty()) return;

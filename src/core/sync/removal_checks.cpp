@@ -13,6 +13,9 @@
 namespace inkmesh::core {
 namespace {
 
+/// A removal that has waited longer for the store reaches only strokes up to this long after its arrival. It covers a late heartbeat.
+constexpr TimeUs kRemovalReachUs = 1'000'000;
+
 Seq highest_head(const OriginLog& origin_log) {
   Seq head = origin_log.appended();
   for (const PeerProgress& progress : origin_log.peers)
@@ -23,6 +26,13 @@ Seq highest_head(const OriginLog& origin_log) {
 }  // namespace
 
 // ---- what is known --------------------------------------------------------------------------------------------------
+
+bool lists_undrawn(const ChannelLog& log, const Origin& own, const RangeSet& removes) {
+  const Seq last = log.last_had(own);
+  return std::any_of(removes.entries().begin(), removes.entries().end(), [&](const auto& entry) {
+    return entry.second.back().last > last && entry.first.epoch() == epoch_of(own);
+  });
+}
 
 RemovalChecks::Doubts RemovalChecks::doubts_of(const ChannelLog& log, const RangeSet& removes,
                                                const std::vector<NodeIx>& answered) const {
@@ -102,6 +112,11 @@ bool RemovalChecks::passes(ChannelLog& log, Publish& publish) {
   return entry == running_.end() || try_to_end(entry, false);
 }
 
+void RemovalChecks::limit_reach(ChannelLog& log, Publish& publish) {
+  if (publish.removes != nullptr && lists_undrawn(log, logs_.own(), *publish.removes)) publish.removes_undrawn = true;
+  passes(log, publish);
+}
+
 void RemovalChecks::forget(Publish& publish) {
   publish.is_removal_checked = numbers_.erase(&publish) != 0 || publish.is_removal_checked;
 }
@@ -109,6 +124,11 @@ void RemovalChecks::forget(Publish& publish) {
 void RemovalChecks::begin(ChannelLog& log, Publish& publish) {
   numbers_.emplace(&publish, ++last_number_);
   Check& check = running_.emplace(last_number_, Check{&log, &publish}).first->second;
+  // The answers of peers would include all that was drawn while the disk hung.
+  if (const TimeUs reach_us = publish.arrived_us + kRemovalReachUs; turn_.now().wall_us > reach_us) {
+    check.late_us = turn_.now().wall_us - reach_us;
+    return;
+  }
   std::vector<NodeIx> peers = catch_up_.holders(log);
   for (const auto& [name, doubt] : doubts_of(log, *publish.removes, {})) {
     if (doubt.node && membership_.reachable(*doubt.node) && !contains(peers, *doubt.node)) peers.push_back(*doubt.node);
@@ -178,8 +198,9 @@ RangeSet RemovalChecks::rewritten(const Check& check, const Doubts& doubts) cons
     }
     const auto doubt = doubts.find(name);
     auto [known, beyond] = split_ranges(ranges, doubt == doubts.end() ? kNumberMax : doubt->second.head);
-    const RangeKey until_now = RangeKey::unproven(name.epoch(), name.mark(),
-                                                  std::min(name.latest().value_or(kNumberMax), time_of(name.epoch())));
+    const TimeUs reach = std::max(time_of(name.epoch()), check.late_us + 1) - check.late_us;
+    const RangeKey until_now =
+        RangeKey::unproven(name.epoch(), name.mark(), std::min(name.latest().value_or(kNumberMax), reach));
     entries.emplace_back(name.latest() ? until_now : name, std::move(known));
     if (!knows_last_stroke(check, name.epoch())) entries.emplace_back(until_now, std::move(beyond));
   }

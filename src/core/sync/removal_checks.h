@@ -1,4 +1,4 @@
-// The rule: a removal never reaches a stroke that is drawn after the removal was accepted.
+// The rule: a removal never reaches a stroke that is drawn after the removal was accepted, or long after it arrived.
 //
 // A client can name any numbers, so a removal is stored as it is only if its strokes are known to exist, or if their process has ended.
 // Mostly this node has the strokes. Otherwise the removal waits while peers are asked for their heads, which takes one round trip.
@@ -22,6 +22,9 @@
 
 namespace inkmesh::core {
 
+/// True if `removes` lists strokes that `own`, this process, has not drawn yet.
+bool lists_undrawn(const ChannelLog& log, const Origin& own, const RangeSet& removes);
+
 class RemovalChecks : Basics {
  public:
   RemovalChecks(const Basics& basics, const CatchUp& catch_up) : Basics(basics), catch_up_(catch_up) {}
@@ -31,6 +34,8 @@ class RemovalChecks : Basics {
   /// Begins or continues the check of a publish. True once it has ended, which may have replaced `publish.removes`. The publish must stay
   /// in place until forget().
   bool passes(ChannelLog& log, Publish& publish);
+  /// For a publish that has to wait, as soon as its channel is loaded: strokes that are drawn meanwhile stay out of its reach.
+  void limit_reach(ChannelLog& log, Publish& publish);
   void forget(Publish& publish);
 
   /// Returns the connection whose removal has passed with this answer.
@@ -46,6 +51,7 @@ class RemovalChecks : Basics {
     std::vector<NodeIx> answered = {};  ///< ascending
     MonotonicMs not_before_ms = 0;      ///< answers that prove too little do not end it earlier
     MonotonicMs until_ms = 0;
+    TimeUs late_us = 0;  ///< strokes of this last period are out of its reach
   };
   using Checks = std::map<std::uint64_t, Check>;
   /// A name under which a removal lists strokes that may not exist yet.
