@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { access, open, readFile, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { inkmesh } from '../e2e/support/cluster.mjs';
 import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 import { PROCEDURES } from './procedures.mjs';
@@ -150,7 +151,8 @@ export const FULL = {
     // During the round, other faults may leave no node that is better off.
     async afterRound(world, { node }) {
       const host = world.host(node);
-      if (world.members.length > 1 && world.members.includes(host)) await checkClientsMoveAndReturn(world, host);
+      // Release 1.0.0 does not watch its disk.
+      if (host.program === inkmesh && world.members.length > 1 && world.members.includes(host)) await checkClientsMoveAndReturn(world, host);
     },
   }),
 };

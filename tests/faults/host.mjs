@@ -187,7 +187,8 @@ export class Host extends Node {
     if (this.running) await super.kill();
   }
   async removeData() {
-    await rm(this.dataFolder, { recursive: true, force: true });
+    // A running node may create a file meanwhile.
+    await rm(this.dataFolder, { recursive: true, force: true, maxRetries: 3 });
   }
 
   // ---- the shim ---------------------------------------------------------------------------------------------------
