@@ -133,9 +133,10 @@ struct Publish {
   /// With `retry`: `client` is only a name that an earlier attempt may have had. If that has no such stroke, this name is used.
   ClientName next_client = {};
   bool lacks_admin = false;  ///< its caller is refused while the drawing is frozen
-  bool removes_undrawn =
-      false;              ///< only the core sets it: it lists strokes of this process that did not exist at its arrival
-  TimeUs arrived_us = 0;  ///< only the core sets it
+  // Only the core sets the rest.
+  Seq own_reach = kNumberMax;  ///< the last stroke of this process that `removes` may list
+  TimeUs arrived_us = 0;
+  MonotonicMs arrived_ms = 0;
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.

@@ -64,7 +64,10 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.extra_copies.start();
     parts.on(ListChanged{parts.settings, parts.settings.addresses, parts.settings.entries});
   }
-  if (auto* const publish = std::get_if<Publish>(&event)) publish->arrived_us = now.wall_us;
+  if (auto* const publish = std::get_if<Publish>(&event)) {
+    publish->arrived_us = now.wall_us;
+    publish->arrived_ms = now.monotonic_ms;
+  }
   if (!parts.shed(event)) parts.admit(event);
   parts.logs.flush_look_ups();
 }

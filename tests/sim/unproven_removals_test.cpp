@@ -131,7 +131,21 @@ struct Guesser : ServerUser {
   }
   void lost(std::uint64_t /*session*/) override {}
 
+  /// Sends a removal to the teacher's node.
+  void remove(Lesson& lesson, RangeSet::Entries removes) {
+    if (conn == 0) conn = lesson.world.node(0).server().open(*this, 0);
+    Publish publish;
+    publish.conn = conn;
+    publish.id = publish.op = ++op;
+    publish.channel = kDrawing;
+    publish.client = name();
+    publish.removes = std::make_shared<const RangeSet>(std::move(removes));
+    lesson.world.node(0).feed(std::move(publish));
+  }
+
   std::optional<ErrorCode> error;
+  ConnId conn = 0;
+  Op op = 0;
 };
 
 TEST(UnprovenRemovals, AGuessThatWaitsAtTheTeachersNodeMissesWhatIsDrawnMeanwhile) {
@@ -139,14 +153,36 @@ TEST(UnprovenRemovals, AGuessThatWaitsAtTheTeachersNodeMissesWhatIsDrawnMeanwhil
   Lesson lesson;
   lesson.draw(1);
   lesson.world.network().isolate(1);
-  Publish guess;
-  guess.conn = lesson.world.node(0).server().open(guest, 0);
-  guess.id = guess.op = 1;
-  guess.channel = kDrawing;
-  guess.client = guest.name();
-  guess.removes = std::make_shared<const RangeSet>(
-      RangeSet::Entries{{lesson.origin, {{2, 2}}}, {lesson.world.node(1).origin(), {{1, 1}}}});
-  lesson.world.node(0).feed(std::move(guess));
+  guest.remove(lesson, {{lesson.origin, {{2, 2}}}, {lesson.world.node(1).origin(), {{1, 1}}}});
+  lesson.world.run_for(10_ms);
+  lesson.draw(1, 1_s);
+  EXPECT_EQ(guest.error, ErrorCode::bad_message);
+  lesson.expect_everywhere({1, 2}, {1, 2});
+}
+
+TEST(UnprovenRemovals, OneThatWaitsBehindItsClientsStrokesTakesThem) {
+  for (const SimUs hang : {SimUs{0}, 1500_ms}) {
+    Options options = calm(3, 3, 2);
+    options.limits.rest_ms = 1000;
+    Lesson lesson(options);
+    lesson.draw(1, 60_s);
+    lesson.world.node(0).disk().hang(true);
+    lesson.draw(3, 0);
+    lesson.teacher.remove(kDrawing, lesson.of_teacher({3, 4}));
+    lesson.world.run_for(10_ms + hang);
+    lesson.world.node(0).disk().resume();
+    lesson.expect_everywhere({1, 2}, {1, 2, 3, 4});
+    EXPECT_TRUE(lesson.teacher.errors().empty());
+  }
+}
+
+TEST(UnprovenRemovals, AGuessBehindItsClientsPublishMissesAStrokeThatTookThatNumber) {
+  Guesser guest;
+  Lesson lesson;
+  lesson.draw(1);
+  lesson.world.network().isolate(1);
+  guest.remove(lesson, {{lesson.world.node(1).origin(), {{1, 1}}}});
+  guest.remove(lesson, {{lesson.origin, {{2, 2}}}});
   lesson.world.run_for(10_ms);
   lesson.draw(1, 1_s);
   EXPECT_EQ(guest.error, ErrorCode::bad_message);

@@ -168,7 +168,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) 
   }
   if (known) return within_limit(log, removal_of(*known, std::move(publish.user)), publish);
   // RemovalChecks has dealt with the strokes of all other processes.
-  if (publish.removes != nullptr && (publish.removes_undrawn || lists_undrawn(log, logs_.own(), *publish.removes)))
+  if (lists_undrawn(log, logs_.own(), publish))
     return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
   if (must_ask_peers(log, publish)) {
     if (repeated_.has_room(publish.conn)) return std::move(publish);

@@ -131,7 +131,8 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client)
     OfClient& next = events.front();
     ChannelLog* const log = next.log ? static_cast<ChannelLog*>(*next.log) : nullptr;
     if (!is_ready(log, next.event) || next.awaits_op) return std::next(client);
-    if (auto* const publish = std::get_if<Publish>(&next.event)) {
+    auto* const publish = std::get_if<Publish>(&next.event);
+    if (publish != nullptr) {
       if (!removals_.passes(*log, *publish) || !shapes_.passes(*log, *publish, next.shapes)) return std::next(client);
       removals_.forget(*publish);
       // Equal keys are in the order of their arrival, which is mostly that of their end.
@@ -139,7 +140,9 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client)
       publishes_.erase(std::find_if(first, end, [publish](const auto& entry) { return entry.second == publish; }));
     }
     client_bytes_ -= next.bytes;
+    const Seq before = publish == nullptr ? 0 : log->last_had(logs_.own());
     router_.take(next.event, log);
+    if (publish != nullptr) removals_.extend_reach(client->first, *log, before);
   }
   return clients_.erase(client);
 }

@@ -14,7 +14,7 @@ namespace inkmesh::core {
 namespace {
 
 /// A removal that has waited longer for the store reaches only strokes up to this long after its arrival. It covers a late heartbeat.
-constexpr TimeUs kRemovalReachUs = 1'000'000;
+constexpr MonotonicMs kRemovalReachMs = 1000;
 
 Seq highest_head(const OriginLog& origin_log) {
   Seq head = origin_log.appended();
@@ -27,9 +27,10 @@ Seq highest_head(const OriginLog& origin_log) {
 
 // ---- what is known --------------------------------------------------------------------------------------------------
 
-bool lists_undrawn(const ChannelLog& log, const Origin& own, const RangeSet& removes) {
-  const Seq last = log.last_had(own);
-  return std::any_of(removes.entries().begin(), removes.entries().end(), [&](const auto& entry) {
+bool lists_undrawn(const ChannelLog& log, const Origin& own, const Publish& publish) {
+  if (publish.removes == nullptr) return false;
+  const Seq last = std::min(log.last_had(own), publish.own_reach);
+  return std::any_of(publish.removes->entries().begin(), publish.removes->entries().end(), [&](const auto& entry) {
     return entry.second.back().last > last && entry.first.epoch() == epoch_of(own);
   });
 }
@@ -113,11 +114,22 @@ bool RemovalChecks::passes(ChannelLog& log, Publish& publish) {
 }
 
 void RemovalChecks::limit_reach(ChannelLog& log, Publish& publish) {
-  if (publish.removes != nullptr && lists_undrawn(log, logs_.own(), *publish.removes)) publish.removes_undrawn = true;
+  if (lists_undrawn(log, logs_.own(), publish)) {
+    publish.own_reach = std::min(publish.own_reach, log.last_had(logs_.own()));
+    guesses_.insert(&publish);
+  }
   passes(log, publish);
 }
 
+void RemovalChecks::extend_reach(ConnId conn, const ChannelLog& log, Seq before) {
+  for (Publish* const guess : guesses_) {
+    if (guess->conn == conn && guess->own_reach == before && guess->channel == log.name)
+      guess->own_reach = log.last_had(logs_.own());
+  }
+}
+
 void RemovalChecks::forget(Publish& publish) {
+  guesses_.erase(&publish);
   publish.is_removal_checked = numbers_.erase(&publish) != 0 || publish.is_removal_checked;
 }
 
@@ -125,8 +137,8 @@ void RemovalChecks::begin(ChannelLog& log, Publish& publish) {
   numbers_.emplace(&publish, ++last_number_);
   Check& check = running_.emplace(last_number_, Check{&log, &publish}).first->second;
   // The answers of peers would include all that was drawn while the disk hung.
-  if (const TimeUs reach_us = publish.arrived_us + kRemovalReachUs; turn_.now().wall_us > reach_us) {
-    check.late_us = turn_.now().wall_us - reach_us;
+  if (const MonotonicMs reach_ms = publish.arrived_ms + kRemovalReachMs; turn_.ms() > reach_ms) {
+    check.late_us = (turn_.ms() - reach_ms) * 1000;
     return;
   }
   std::vector<NodeIx> peers = catch_up_.holders(log);

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -22,8 +23,8 @@
 
 namespace inkmesh::core {
 
-/// True if `removes` lists strokes that `own`, this process, has not drawn yet.
-bool lists_undrawn(const ChannelLog& log, const Origin& own, const RangeSet& removes);
+/// True if the publish removes strokes that `own`, this process, has not drawn yet, or has drawn for others while the publish waited.
+bool lists_undrawn(const ChannelLog& log, const Origin& own, const Publish& publish);
 
 class RemovalChecks : Basics {
  public:
@@ -36,6 +37,8 @@ class RemovalChecks : Basics {
   bool passes(ChannelLog& log, Publish& publish);
   /// For a publish that has to wait, as soon as its channel is loaded: strokes that are drawn meanwhile stay out of its reach.
   void limit_reach(ChannelLog& log, Publish& publish);
+  /// A client's removals may list what it has published before them. `before`: this process's last stroke before that publish.
+  void extend_reach(ConnId conn, const ChannelLog& log, Seq before);
   void forget(Publish& publish);
 
   /// Returns the connection whose removal has passed with this answer.
@@ -82,6 +85,7 @@ class RemovalChecks : Basics {
   const CatchUp& catch_up_;
   Checks running_;                                   ///< by number. DelayedEvents bounds them
   std::map<const Publish*, std::uint64_t> numbers_;  ///< of running checks, and of ended ones until forget()
+  std::set<Publish*> guesses_;                       ///< waiting removals with an `own_reach`
   std::uint64_t last_number_ = 0;
 };
 
