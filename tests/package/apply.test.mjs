@@ -1,6 +1,7 @@
 // Each job of `inkmesh apply`, on servers behind NAT with the package, systemd, sshd, sudo, HAProxy and restic. Somebody draws
 // throughout. The tests build on each other.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
 import { until } from '../e2e/support/process.mjs';
 import { Cloud, NAME, USER, publicAddress } from './cloud.mjs';
@@ -175,6 +176,14 @@ it('a removal is cancelled by undoing the edit, and a path that would leave the 
   assert.match(moved.stderr, /would leave the store \/var\/lib\/inkmesh\/ws1 behind/);
   await atLaptop(`cp good.yaml ${NAME}/cluster.yaml`);
   assert.match(await apply(), /Restarting ws2[^]*No problems\. 4 of 4/);
+});
+
+it('a server whose store is not where it should be keeps its key, and does not count as retired', async () => {
+  const script = await readFile(new URL('../../deploy/init/retire', import.meta.url), 'utf8');
+  const { code, stderr } = await cloud.machines.get(B).attempt(`set -- ws2 /mnt/unmounted/ws2\n${script}`);
+  assert.equal(code, 1);
+  assert.match(stderr, /ws2 is not retired, because \/mnt\/unmounted\/ws2 has no store/);
+  await cloud.on(B, 'test -e /etc/inkmesh/ws2.key && systemctl is-enabled inkmesh@ws2');
 });
 
 it('a server is removed by deleting its entry, and keeps neither strokes nor secrets', async () => {
