@@ -7,7 +7,7 @@ import { Cluster } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { ask } from '../e2e/support/revocations.mjs';
 import { PROXY_PROOF, makeLink, post, prefixOf, writeProxySecret } from '../e2e/support/sign_in.mjs';
-import { buildShim } from '../faults/host.mjs';
+import { preloadShim, setClock } from '../faults/host.mjs';
 import { STORAGE } from './scene.mjs';
 
 /** @typedef {import('../e2e/support/cluster.mjs').Node} Node */
@@ -25,11 +25,7 @@ const LATER_MS = 600_000;
  */
 export async function turnBackClock(cluster, recordedAt) {
   const offsetMs = recordedAt + LATER_MS - Date.now();
-  const control = Buffer.alloc(64);
-  control.writeBigInt64LE(BigInt(offsetMs) * 1_000_000n);
-  const controlFile = path.join(cluster.folder, 'clock');
-  await writeFile(controlFile, control);
-  cluster.env = { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: controlFile };
+  setClock(await preloadShim(cluster), offsetMs);
   return offsetMs;
 }
 

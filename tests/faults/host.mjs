@@ -43,8 +43,19 @@ export function setFlushes(control, mode, delayMs = 0) {
   writeSync(control, bytes, 0, 8, SHIM.flushMode);
 }
 
-/** Makes that file, and returns its descriptor. */
-export function openControl(file) {
+/** Writes how far the clock is ahead to that file. */
+export function setClock(control, ms) {
+  writeSync(control, BigInt64Array.of(BigInt(Math.round(ms)) * 1_000_000n), 0, 8, SHIM.clockNs);
+}
+
+/** Preloads the library into the next processes of an end-to-end test's cluster. Returns their open control file. */
+export async function preloadShim(cluster) {
+  const file = path.join(cluster.folder, 'control');
+  Object.assign(cluster.env, { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: file });
+  return openControl(file);
+}
+
+function openControl(file) {
   const control = openSync(file, 'w+');
   writeSync(control, Buffer.alloc(SHIM_BYTES), 0, SHIM_BYTES, 0);
   return control;
@@ -193,13 +204,8 @@ export class Host extends Node {
 
   // ---- the shim ---------------------------------------------------------------------------------------------------
 
-  #write64(at, value) {
-    const bytes = Buffer.alloc(8);
-    bytes.writeBigInt64LE(BigInt(value));
-    writeSync(this.control, bytes, 0, 8, at);
-  }
   stepClock(ms) {
-    this.#write64(SHIM.clockNs, BigInt(Math.round(ms)) * 1_000_000n);
+    setClock(this.control, ms);
   }
   flush(mode, delayMs = 0) {
     setFlushes(this.control, mode, delayMs);

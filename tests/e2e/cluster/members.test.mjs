@@ -1,10 +1,10 @@
 // The ordinary mistakes of operators lose no stroke: a copied cluster file, a shorter file with a restart, a retired server that boots, a reused
 // address, a replaced machine, and the store of another cluster. The simulator has many more of their kinds (tests/sim/members_test.cpp).
 import assert from 'node:assert/strict';
-import { cp, rename, writeFile } from 'node:fs/promises';
+import { cp, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { buildShim } from '../../faults/host.mjs';
+import { preloadShim, setFlushes } from '../../faults/host.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
@@ -191,6 +191,7 @@ describe('a file with three of five nodes, applied by restarts', () => {
   let cluster;
   let staying;
   let removed;
+  let control;
   let oldFile;
   before(async () => {
     cluster = await Cluster.start({ nodes: 5 });
@@ -200,14 +201,12 @@ describe('a file with three of five nodes, applied by restarts', () => {
     await healthy(staying[0]);
     await Promise.all(removed.map((node) => node.kill()));
     await cluster.writeList(staying);
-    Object.assign(cluster.env, { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: path.join(cluster.folder, 'control') });
-    await writeFile(cluster.env.INKMESH_FAULT_CONTROL, Buffer.alloc(64));
+    control = await preloadShim(cluster);
     await restart(staying);
   });
   after(() => cluster?.stop());
 
-  /** fault_shim.c has the layout, and the mode 2 for slow flushes. */
-  const delayFlushes = (ms) => writeFile(cluster.env.INKMESH_FAULT_CONTROL, Int32Array.of(0, 0, 2, ms), { flag: 'r+' });
+  const delayFlushes = (ms) => setFlushes(control, 'slow', ms);
 
   it('waits for the removed nodes, and calls nothing complete', async () => {
     await reports(staying[0], /waits for removed nodes that are down: ws4, ws5.*inkmesh give-up URL ws4 ws5/);
@@ -224,11 +223,11 @@ describe('a file with three of five nodes, applied by restarts', () => {
     assert.match((await giveUp('ws4', '--yes')).stderr, /ws5 is down too/);
     assert.equal((await giveUp('ws4', 'ws5')).code, 2, 'there is no terminal to ask at');
     assert.equal((await fetch(`${staying[1].http}/give-up?nodes=ws1`, { method: 'POST' })).status, 409);
-    await delayFlushes(500);
+    delayFlushes(500);
     assert.match((await giveUp('ws4', 'ws5', '--yes')).stdout, /about \d+ % of all drawings[^]*Given up: ws4, ws5/);
     // A crash of all nodes cannot undo what the command has reported.
     await Promise.all(staying.map((node) => node.kill()));
-    await delayFlushes(0);
+    delayFlushes(0);
     for (const node of staying) node.start();
     await Promise.all(staying.map((node) => node.ready()));
     assert.match((await giveUp('ws4', 'ws5')).stdout, /Given up before: ws4, ws5/);

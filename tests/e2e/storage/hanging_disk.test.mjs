@@ -1,8 +1,7 @@
 // Real nodes whose flushes hang or are slow. tests/sim/hanging_disks_test.cpp has the rules.
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { buildShim, openControl, setFlushes } from '../../faults/host.mjs';
+import { preloadShim, setFlushes } from '../../faults/host.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
@@ -21,9 +20,7 @@ before(async () => {
   cluster = await Cluster.create({ nodes: 3 });
   [bad] = cluster.nodes;
   for (const node of cluster.others(bad)) node.start();
-  const file = path.join(cluster.folder, 'control');
-  control = openControl(file);
-  Object.assign(cluster.env, { LD_PRELOAD: await buildShim(cluster.folder), INKMESH_FAULT_CONTROL: file });
+  control = await preloadShim(cluster);
   // With threads of its own, the server stops reading while the core is behind.
   bad.start(['--threads', '2']);
   await cluster.ready();

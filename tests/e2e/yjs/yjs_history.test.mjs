@@ -1,10 +1,9 @@
 // The history that nodes keep of each Yjs document: its versions and their authors, who may read it, and how it ends and moves.
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as Y from 'yjs';
-import { buildShim } from '../../faults/host.mjs';
+import { preloadShim, setClock } from '../../faults/host.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { requireTokens } from '../support/tokens.mjs';
@@ -261,9 +260,7 @@ describe('the end of a history', () => {
       assert.equal((await fetch(strokes(room), { method: 'POST', body: JSON.stringify({ data: RECORDED }) })).status, 201);
     await node.stop();
 
-    const control = path.join(alone.folder, 'control');
-    await writeFile(control, BigInt64Array.of(30n * 86_400_000_000_000n, 0n, 0n, 0n, 0n)); // the layout of fault_shim.c
-    Object.assign(alone.env, { LD_PRELOAD: await buildShim(alone.folder), INKMESH_FAULT_CONTROL: control });
+    setClock(await preloadShim(alone), 30 * 86_400_000);
     node.start();
     await alone.ready();
     for (const room of brief) await until('the node has looked for old versions', async () => (await recordedIn(room)) === 0);
