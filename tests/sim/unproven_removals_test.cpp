@@ -140,6 +140,7 @@ struct Guesser : ServerUser {
     publish.channel = kDrawing;
     publish.client = name();
     publish.removes = std::make_shared<const RangeSet>(std::move(removes));
+    lesson.world.checker().published(kDrawing, name(), op, {publish.data, publish.removes});
     lesson.world.node(0).feed(std::move(publish));
   }
 
