@@ -119,6 +119,8 @@ sim_run(sim liar_distance 11569 1 --liar)
 sim_run(sim liar_hang 992 1 --liar)
 # A node publishes a clashing stroke again after its author's token has ended.
 sim_run(sim liar_clash 2364 1 --liar)
+# A removal waits for a hanging disk behind the stroke that it lists.
+sim_run(sim liar_own_stroke 4834 1 --liar)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

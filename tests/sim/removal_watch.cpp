@@ -74,7 +74,8 @@ void RemovalWatch::turn_begins(NodeIndex node, const std::vector<Event>& events)
       const auto liar = liars_.find(world_.node(node).origin());
       if (liar != liars_.end() && liar->second == closed->conn) liar_closed_[liar->first] = world_.now();
     } else if (const auto* publish = std::get_if<Publish>(&event); publish != nullptr && publish->removes != nullptr) {
-      arrivals_[{world_.node(node).origin(), publish->channel, publish->client, publish->op}] = world_.now();
+      arrivals_[{world_.node(node).origin(), publish->channel, publish->client, publish->op}] = {world_.now(),
+                                                                                                 publish->conn};
     }
   }
   // What the node has read in time waits for its disk. check_reach() shows that it takes nothing newer for that.
@@ -94,7 +95,7 @@ void RemovalWatch::turn_ended(NodeIndex node, const Effects& effects) {
       if (stroke.origin != own || (numbered_at_.count(place) != 0 && is_known(stroke))) continue;
       numbered_at_[place] = world_.now();
       const auto arrival = arrivals_.find({own, stroke.channel, stroke.client, stroke.op});
-      arrived_at_[place] = arrival == arrivals_.end() ? world_.now() : arrival->second;
+      arrived_at_[place] = arrival == arrivals_.end() ? Arrival{world_.now()} : arrival->second;
       const auto closed =
           stroke.client == kLiar && !is_after_clash(stroke) ? liar_closed_.find(own) : liar_closed_.end();
       if (closed != liar_closed_.end() && world_.options().pause_every_us == 0 &&
@@ -126,6 +127,15 @@ SimUs RemovalWatch::numbered_at(const Stroke& stroke) const {
   return numbered_at_.at({stroke.channel, stroke.origin, stroke.seq});
 }
 
+const RemovalWatch::Arrival& RemovalWatch::arrival_of(const Stroke& stroke) const {
+  return arrived_at_.at({stroke.channel, stroke.origin, stroke.seq});
+}
+
+bool RemovalWatch::was_sent_before(const Stroke& stroke, const Stroke& removal) const {
+  const std::optional<ConnId> conn = arrival_of(removal).conn;
+  return stroke.origin == removal.origin && stroke.seq < removal.seq && conn && arrival_of(stroke).conn == conn;
+}
+
 /// "Erasing in a partition" in docs/guarantees/erasing.md has the exceptions for other clocks.
 bool RemovalWatch::has_true_clocks() const {
   return world_.options().clock_skew_ms_max == 0 && world_.options().clock_jump_every_us == 0;
@@ -135,9 +145,9 @@ std::set<std::pair<ClientName, Op>> RemovalWatch::check_reach(const Record& reco
   std::set<std::pair<ClientName, Op>> ops;
   SimUs reach = numbered_at(removal);
   if (world_.options().pause_every_us == 0 && has_true_clocks())
-    reach = std::min(reach, arrived_at_.at({removal.channel, removal.origin, removal.seq}) + accepted_within());
+    reach = std::min(reach, arrival_of(removal).time + accepted_within());
   for_each_listed(record, *removal.removes, [&](const Stroke& stroke, const RangeKey& target) {
-    const bool is_later = numbered_at(stroke) > reach;
+    const bool is_later = numbered_at(stroke) > reach && !was_sent_before(stroke, removal);
     const bool is_reached = !target.latest() || stroke.ts <= target.latest();
     if (is_later && is_reached && (!target.latest() || has_true_clocks())) {
       world_.checker().violation(stroke.channel,

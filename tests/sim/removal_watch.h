@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -31,6 +32,10 @@ class RemovalWatch : public TurnObserver {
 
  private:
   using Record = Checker::ChannelRecord;
+  struct Arrival {
+    SimUs time = 0;
+    std::optional<ConnId> conn = {};
+  };
 
   bool is_known(const Stroke& stroke) const;
   /// A node has published it again with a new op.
@@ -38,6 +43,9 @@ class RemovalWatch : public TurnObserver {
   /// How long a node with a working disk may take to accept a publish.
   SimUs accepted_within() const;
   SimUs numbered_at(const Stroke& stroke) const;
+  const Arrival& arrival_of(const Stroke& stroke) const;
+  /// One connection has sent both, in this order.
+  bool was_sent_before(const Stroke& stroke, const Stroke& removal) const;
   /// Returns the ops of the strokes that the removal may take.
   std::set<std::pair<ClientName, Op>> check_reach(const Record& record, const Stroke& removal) const;
   void check_nothing_is_left(const Record& record, const Stroke& removal) const;
@@ -46,8 +54,8 @@ class RemovalWatch : public TurnObserver {
   World& world_;
   std::map<std::tuple<Channel, Origin, Seq>, SimUs> numbered_at_;
   /// The last time that a removal came to a process. Once it has a number, the same is kept by its place.
-  std::map<std::tuple<Origin, Channel, ClientName, Op>, SimUs> arrivals_;
-  std::map<std::tuple<Channel, Origin, Seq>, SimUs> arrived_at_;
+  std::map<std::tuple<Origin, Channel, ClientName, Op>, Arrival> arrivals_;
+  std::map<std::tuple<Channel, Origin, Seq>, Arrival> arrived_at_;
   std::map<Origin, ConnId> liars_;       ///< the liar's connection to each process
   std::map<Origin, SimUs> liar_closed_;  ///< when that process learned of its end, or its disk recovered after that
 };
