@@ -10,6 +10,7 @@ inkmesh_js_test(faults.kubernetes_files kubernetes/files.test.mjs LABELS faults 
 if(NOT INKMESH_SANITIZE)
   inkmesh_js_test(faults.real_disks real_disks.test.mjs LABELS faults FIXTURES e2e_packages)
   inkmesh_js_test(faults.snapshots snapshots.test.mjs LABELS faults FIXTURES e2e_packages released)
+  inkmesh_js_test(faults.unmounted_disk unmounted_disk.test.mjs LABELS faults FIXTURES e2e_packages)
 endif()
 
 # The program, but it sends false messages to its peers: for scripts/faults --false-peer.

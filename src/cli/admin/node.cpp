@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/admin/own_node.h"
 #include "cli/common/commands.h"
+#include "cli/common/mounts.h"
 #include "cli/common/usage_error.h"
 #include "config/config_paths.h"
 #include "config/config_yaml.h"
@@ -32,10 +33,12 @@ int run_node(const NodeArguments& arguments) {
   if (own.size() > 1) throw UsageError("this machine has the addresses of " + joined(own) + ": choose one with --node");
   const NodeId& id = own.front();
   config::require_no_stray_store(arguments.config, cluster.storage, id);
-  // A node that is leaving is only on the list in its store.
-  std::error_code unreadable;
-  if (!std::filesystem::exists(path_of(cluster.storage.path, id) + "/data.mdb", unreadable))
+  const std::string folder = path_of(cluster.storage.path, id);
+  if (std::error_code unreadable; !std::filesystem::exists(folder + "/data.mdb", unreadable)) {
+    require_mounted(folder);
+    // A node that is leaving is only on the list in its store.
     require_node(cluster, arguments.config, id);
+  }
   node::RunOptions options = arguments.options;
   options.reload = [path = arguments.config] { return config::load_cluster(path); };
   return node::run_node(cluster, id, options, wiring::whole_node());

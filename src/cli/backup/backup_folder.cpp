@@ -20,6 +20,7 @@
 #include "base/network_file_system.h"
 #include "base/printable.h"
 #include "base/timer_scale.h"
+#include "cli/common/mounts.h"
 #include "cli/common/usage_error.h"
 #include "store/common/hint_file.h"
 #include "store/lmdb/lmdb_store.h"
@@ -90,6 +91,7 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console, std::opt
   const auto refusal = [&](const char* what, int error) {
     return use == Use::update ? folder_refusal(path_, what, error) : UsageError(path_ + what + std::strerror(error));
   };
+  if (use == Use::update) require_mounted(path_);
   // A missing parent often means that the backup's disk is not mounted.
   const bool is_new = use == Use::update && mkdir(path_.c_str(), S_IRWXU) == 0;
   if (use == Use::update && !is_new && errno != EEXIST) throw refusal(" cannot be created: ", errno);

@@ -1,14 +1,11 @@
 #include "cli/backup/generations.h"
 
-#include <mntent.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
-#include <memory>
 #include <thread>
 #include <utility>
 
@@ -18,6 +15,7 @@
 #include "base/text.h"
 #include "base/timer_scale.h"
 #include "cli/common/json_slice.h"
+#include "cli/common/mounts.h"
 #include "cli/common/private_file.h"
 #include "config/config_values.h"
 
@@ -26,29 +24,6 @@ namespace {
 
 constexpr const char* kGenerationTag = "inkmesh";
 constexpr std::size_t kRepositoryIdDigits = 64;
-
-/// `table`: in the format of /etc/fstab. An automount point is mounted only once its file system is.
-std::vector<std::string> mount_points_in(const char* table) {
-  std::vector<std::string> points;
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "re"), ::endmntent);
-  while (const mntent* const entry = file ? ::getmntent(file.get()) : nullptr) {
-    if (std::string_view(entry->mnt_type) != "autofs") points.emplace_back(entry->mnt_dir);
-  }
-  return points;
-}
-
-std::vector<std::string> expected_mount_points() {
-  std::vector<std::string> points = mount_points_in("/etc/fstab");
-  std::error_code has_no_units;
-  for (const auto& unit : std::filesystem::directory_iterator("/etc/systemd/system", has_no_units)) {
-    if (unit.path().extension() != ".mount") continue;
-    std::ifstream file(unit.path());
-    for (std::string line; std::getline(file, line);) {
-      if (starts_with(line, "Where=")) points.emplace_back(trim(line.substr(line.find('=') + 1)));
-    }
-  }
-  return points;
-}
 
 /// restic has exit codes for these two from 0.17 on.
 bool is_wrong_password(const Outcome& outcome) {
@@ -75,20 +50,14 @@ std::string text_or_nothing(const std::string& path) {
 
 }  // namespace
 
-void require_mounted(const std::string& path) {
-  std::error_code is_unreachable;
-  std::string point;
+void await_mount(const std::string& path) {
   // The run after a boot may come before a share.
   const auto deadline = std::chrono::steady_clock::now() + scaled(std::chrono::minutes(1));
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    // This also triggers an automount.
-    const std::string real = std::filesystem::weakly_canonical(path + "/.", is_unreachable);
-    point = missing_mount(is_unreachable ? path : real, expected_mount_points(), mount_points_in("/proc/self/mounts"));
-    if (point.empty() || std::chrono::steady_clock::now() >= deadline) break;
+    const std::string problem = mount_problem(path);
+    if (problem.empty()) return;
+    if (std::chrono::steady_clock::now() >= deadline) throw NightlyFailure(NightlyResult::not_mounted, problem);
   }
-  if (point.empty()) return;
-  throw NightlyFailure(NightlyResult::not_mounted,
-                       point + " is not mounted, so " + path + " would be on the wrong disk. Mount it");
 }
 
 // ---- restic ---------------------------------------------------------------------------------------------------------
@@ -173,7 +142,7 @@ void Generations::create() const {
 }
 
 Outcome Generations::read_config() const {
-  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) require_mounted(folder);
+  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) await_mount(folder);
   Environment variables = settings_.restic;
   // Without any password, restic would not even look for the repository.
   if (lacks_password()) {
@@ -262,7 +231,7 @@ void Generations::expire() const {
 }
 
 std::string Generations::unpack_newest(const std::string& target) const {
-  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) require_mounted(folder);
+  if (const std::string folder = folder_of_repository(repository()); !folder.empty()) await_mount(folder);
   if (lacks_password()) refuse_password();
   const std::vector<Generation> all = list(NightlyResult::no_repository);
   if (all.empty()) throw NightlyFailure(NightlyResult::not_saved, "the repository has no generation");

@@ -18,8 +18,8 @@ struct NightlyFailure : std::runtime_error {
   NightlyResult result;
 };
 
-/// Throws NightlyFailure if the path lies on a disk or share that should be mounted, and is not.
-void require_mounted(const std::string& path);
+/// Throws NightlyFailure if the path lies on a disk or share that should be mounted, and still is not after a minute.
+void await_mount(const std::string& path);
 
 /// All functions throw NightlyFailure.
 class Generations {

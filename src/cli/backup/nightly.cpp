@@ -83,7 +83,7 @@ class NightlyRun {
 
   void prepare() const {
     if (!settings_.mistake.empty()) throw NightlyFailure(NightlyResult::wrong_settings, settings_.mistake);
-    require_mounted(settings_.folder);
+    await_mount(settings_.folder);
     // A missing parent often means that the backup's disk is not mounted.
     try {
       make_private_folder(settings_.folder);

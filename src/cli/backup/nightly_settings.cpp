@@ -98,14 +98,4 @@ std::string folder_of_repository(const std::string& repository) {
   return is_path || repository.find(':') == std::string::npos ? repository : "";
 }
 
-std::string missing_mount(const std::string& path, const std::vector<std::string>& expected,
-                          const std::vector<std::string>& mounted) {
-  std::string innermost;
-  for (std::string point : expected) {
-    point.erase(point.find_last_not_of('/') + 1);
-    if (starts_with(path + "/", point + "/") && point.size() > innermost.size()) innermost = point;
-  }
-  return std::find(mounted.begin(), mounted.end(), innermost) == mounted.end() ? innermost : "";
-}
-
 }  // namespace inkmesh::cli

@@ -55,8 +55,4 @@ std::size_t generations_to_keep(const std::vector<std::int64_t>& saved_s, std::i
 /// The folder of a repository that restic reads as files. Empty if it is at a server.
 std::string folder_of_repository(const std::string& repository);
 
-/// The innermost of `expected` mount points that `path` lies below and that is not among `mounted`. Empty: there is none.
-std::string missing_mount(const std::string& path, const std::vector<std::string>& expected,
-                          const std::vector<std::string>& mounted);
-
 }  // namespace inkmesh::cli

@@ -15,6 +15,7 @@
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
+#include "cli/common/mounts.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/target.h"
 #include "cli/common/usage_error.h"
@@ -152,6 +153,7 @@ int run_restore(const RestoreArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.config);
   require_node(cluster, arguments.config, arguments.node);
   const std::string folder = store_folder(cluster, arguments.node);
+  require_mounted(folder);
   require_no_store(folder);
   Console console("restore");
   BackupFolder backup(arguments.folder, BackupFolder::Use::read, console);

@@ -21,6 +21,7 @@
 #include "cli/backup/merge_command.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
+#include "cli/common/mounts.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
 #include "cli/common/usage_error.h"
@@ -163,6 +164,7 @@ class RetireCommand {
   NodeId choose_node() {
     std::vector<NodeId> nodes = nodes_with_stores(config_);
     const NodeId& named = arguments_.node;
+    require_mounted(store_folder(config_, named.empty() ? "*" : named));
     if (!named.empty()) nodes.assign(std::find(nodes.begin(), nodes.end(), named) == nodes.end() ? 0 : 1, named);
     if (nodes.empty() || !valid_node_id(nodes.front())) {
       throw UsageError("there is no store " + (named.empty() ? "" : "of " + named + " ") + "in " +
@@ -174,6 +176,7 @@ class RetireCommand {
       nodes.erase(std::remove_if(nodes.begin(), nodes.end(), is_listed), nodes.end());
     if (nodes.size() > 1)
       throw UsageError("this server has the stores of " + joined(nodes) + ": choose one with --node");
+    require_mounted(store_folder(config_, nodes.front()));
     connect(nodes.front());
     return nodes.front();
   }

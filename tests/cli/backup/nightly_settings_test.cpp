@@ -45,16 +45,10 @@ TEST(NightlyGenerations, OneExpiresWhenItsSuccessorIsOldEnough) {
   EXPECT_EQ(generations_to_keep({70 * day_s, 71 * day_s, 72 * day_s, 73 * day_s}, 100 * day_s, 28), 3U);
 }
 
-TEST(NightlyGenerations, ARepositoryBelowAnUnmountedShareIsFound) {
+TEST(NightlyGenerations, OnlyALocalRepositoryHasAFolder) {
   for (const auto& [repository, folder] : {std::pair("/mnt/a:b", "/mnt/a:b"), std::pair("local:/mnt/a", "/mnt/a"),
                                            std::pair("sftp:host:/mnt/a", ""), std::pair("s3:https://a/b", "")})
     EXPECT_EQ(folder_of_repository(repository), folder);
-  const std::vector<std::string> expected{"/", "none", "/mnt/share/", "/mnt"};
-  EXPECT_EQ(missing_mount("/mnt/share/inkmesh", expected, {"/", "/mnt"}), "/mnt/share");
-  EXPECT_EQ(missing_mount("/mnt/share", expected, {"/", "/mnt"}), "/mnt/share");
-  EXPECT_EQ(missing_mount("/mnt/share/inkmesh", expected, {"/", "/mnt/share"}), "");
-  EXPECT_EQ(missing_mount("/mnt/shared", expected, {"/", "/mnt"}), "");
-  EXPECT_EQ(missing_mount("/var/backups", expected, {}), "");
 }
 
 TEST(NightlyResult, IsStoredInTheRecord) {
