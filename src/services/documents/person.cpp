@@ -19,6 +19,8 @@ constexpr std::size_t kPersonBytes = 2'000;
 /// A look at a person counts as the work for so many bytes.
 constexpr std::size_t kServeBytes = 1'000;
 constexpr std::size_t kUnitedClientsMax = 10'000;
+/// A queue has a step 2 for each step 1 that arrived while the previous connection was closing.
+constexpr unsigned kOldAnswersMax = 10;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
 constexpr const char* kNoMemoryForMessages = "long messages of your address take too much memory";
@@ -87,6 +89,8 @@ void Person::take(const CloseDocument& /*close*/) {
   if (may_send_old_) may_mix_providers_ = true;
   has_closed_ = true;
   counted_.reset();
+  unstored_ = {};
+  is_warned_ = false;
   // The provider is gone with its counter, unless this is an old message from the queue.
   if (was_in_step_) receipts_.restart(0);
   if (state_ == State::outside || is_greeted_) return exit(false);
@@ -188,16 +192,19 @@ bool Person::is_blank() const {
   return vector_ != nullptr && vector_->empty() && (uncounted_ == nullptr || uncounted_->empty());
 }
 
-/// False for a step 2 from the client's queue that leaves out what another node had, and this one lacks.
+/// False if the step 2 leaves out something that a step 1 has announced, and that this node lacks.
 bool Person::completes(const yjs::Outline& step2) const {
   if (!is_hocuspocus() || vector_ == nullptr) return true;
   const yjs::StateVector stored = document_->content().summary().state_vector();
   yjs::Summary sent;
   sent.add(yjs::Outline{step2.inserted, {}});
-  return std::all_of(vector_->begin(), vector_->end(), [&](const yjs::Id& end) {
+  const auto is_there = [&](const yjs::Id& end) {
     const yjs::Clock from = yjs::clock_of(stored, end.client);
     return from >= end.clock || sent.inserted().has({{end.client, from}, end.clock});
-  });
+  };
+  return std::all_of(vector_->begin(), vector_->end(), is_there) &&
+         (uncounted_ == nullptr || uncounted_ == vector_ ||
+          std::all_of(uncounted_->begin(), uncounted_->end(), is_there));
 }
 
 void Person::take(const EditRequest& edit) {
@@ -338,7 +345,12 @@ void Person::on_step2(const yjs::Outline& update) {
   // Its step 1 came before the node knew the room. The client cannot be asked for it again.
   if (is_hocuspocus() && !std::exchange(has_requested_, true))
     download_.request(std::make_shared<const yjs::StateVector>(), false);
-  if (!completes(update)) return;
+  // Either this step 2 is from the queue, or that step 1 was from a provider that is gone. Only further answers tell which.
+  if (!completes(update) && ++old_answers_ <= kOldAnswersMax) {
+    is_greeted_ = false;
+    return wake();
+  }
+  old_answers_ = 0;
   may_send_old_ = has_closed_ = false;
   download_.on_answer(may_mix_providers_ ? yjs::Deletions() : update.deletions);
   seat_.on_sync_answer();

@@ -165,6 +165,7 @@ class Person final : public Participant {
   std::optional<yjs::Id> counted_;
   HeldEdits held_;
   UnstoredEdits unstored_;
+  unsigned old_answers_ = 0;    ///< how many times in a row its step 2 has looked old, so that it was asked again
   bool has_requested_ = false;  ///< it has ever sent step 1
   bool may_send_old_ = true;    ///< it has not answered the node yet, so messages from its queue may follow
   bool was_in_step_ = false;    ///< its queue has certainly ended

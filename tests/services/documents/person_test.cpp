@@ -44,6 +44,13 @@ class PersonTest : public DocumentsTest {
     ann_syncs(std::move(vector));
     drop(one_, kAnn, step2, true, kName);
   }
+  /// As a provider with an empty document, which answers whenever it is asked.
+  void answer_with_nothing(bool may_write) {
+    for (int round = 0; !got<yjs::SyncStep1>(one_, kAnn, kName).empty(); ++round) {
+      ASSERT_LT(round, 20);
+      may_write ? reply(one_, kAnn, kNothing, kName) : drop(one_, kAnn, kNothing, true, kName);
+    }
+  }
   std::vector<bool> saved() {
     return answers(one_, kAnn, kName);
   }
@@ -211,6 +218,65 @@ TEST_F(PersonTest, AnOldStep2ForAnotherNodeSavesNothing) {
   EXPECT_THAT(saved(), IsEmpty()) << "only the other node had the first letter";
   reply(one_, kAnn, both_letters(), kName);
   EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+// Seed 3368 of the editors' random test, with and without a token and a second answer in the queue.
+TEST_F(PersonTest, AWholeOldSyncInTheQueueSavesNothing) {
+  for (const ConnId conn : {kAnn, kBob}) {
+    const char client = conn == kAnn ? 1 : 2;
+    const std::string own = letter(client, 0, 'a');
+    open(one_, conn, kName);
+    sync(one_, conn, {{static_cast<yjs::YjsClient>(client), 1}}, kName);
+    if (conn == kBob) open(one_, conn, kName);
+    sync(one_, conn, {}, kName);
+    reply(one_, conn, kNothing, kName);
+    if (conn == kBob) reply(one_, conn, kNothing, kName);
+    EXPECT_THAT(answers(one_, conn, kName), IsEmpty()) << "the node lacks the letter";
+    edit(one_, conn, own, kName);
+    reply(one_, conn, own, kName);
+    EXPECT_THAT(answers(one_, conn, kName), ElementsAre(true));
+  }
+}
+
+TEST_F(PersonTest, AWholeOldSyncOfAReaderSavesNothingEither) {
+  ask(one_, admit(kAnn, kName, false));
+  ann_syncs({{1, 1}});
+  ann_syncs();
+  drop(one_, kAnn, kNothing, true, kName);
+  EXPECT_THAT(saved(), IsEmpty());
+  drop(one_, kAnn, letter(1, 0, 'a'), true, kName);
+  EXPECT_THAT(saved(), ElementsAre(false));
+}
+
+TEST_F(PersonTest, AProviderThatLacksWhatItsPredecessorHasAnnouncedIsSavedAllTheSame) {
+  open(one_, kAnn, kName);
+  ann_syncs({{1, 1}});
+  ann_syncs();
+  answer_with_nothing(true);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+// Seed 5323 of the editors' random test. The queue has a step 2, and then all that a provider has sent until its end.
+TEST_F(PersonTest, SoIsOneWhoseQueueAnnouncesEditsThatNeverCome) {
+  for (const bool may_write : {false, true}) {
+    const auto ann = of<OfDocument>(kAnn, kName);
+    one_.documents.take(admit(kAnn, kName, may_write), now_ms_);
+    one_.documents.take(SyncRequest{ann, {}}, now_ms_);
+    if (may_write) {
+      one_.documents.take(EditRequest{ann, checked(kNothing), true}, now_ms_);
+    } else {
+      one_.documents.take(DroppedEdit{ann, {}, true}, now_ms_);
+    }
+    one_.documents.take(SyncRequest{ann, {{1, 2}}}, now_ms_);
+    if (!may_write) one_.documents.take(DroppedEdit{ann, checked(letter(1, 1, 'b'))->outline, false}, now_ms_);
+    one_.documents.take(CloseDocument{ann, false}, now_ms_);
+    ask(one_, admit(kAnn, kName, may_write));
+    answer_with_nothing(may_write);
+    const std::vector<bool> told = saved();
+    EXPECT_THAT(told, Contains(true)) << may_write;
+    EXPECT_THAT(told, Each(true)) << may_write;
+    ask(one_, of<CloseDocument>(kAnn, kName));
+  }
 }
 
 TEST_F(PersonTest, AnOldStep2OfAReaderSavesNothingEither) {
