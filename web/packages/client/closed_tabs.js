@@ -19,6 +19,7 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
   let sender;
   const end = () => {
     isOver = true;
+    if (page && page._leftovers === sender) page._leftovers = undefined; // the next person must not wait for it
     sender?.close();
   };
   const ends = [page?.on('state', ({ phase }) => phase === 'stopped' && end()), page?.on('_token', end)];
@@ -42,7 +43,7 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
           color: undefined,
         });
         if (page) page._leftovers = sender;
-        if (isOver) sender.close();
+        if (isOver) end();
         await sender.ready;
         for (; sender.state.waiting > 0 && !/refused|stopped/.test(sender.state.phase); await sender.once('state'))
           page?._changed();
