@@ -22,6 +22,9 @@ const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
  */
 export const withdrawal = (first, count) => ({ [`step-${first}-${count}${VERSION}`]: [[1, 1]] });
 
+/** @param {{removes?: import('./number_ranges.js').Removes}} publish */
+export const isWithdrawal = ({ removes }) => WITHDRAWAL.test(shapeIn(removes));
+
 /**
  * @typedef {import('./drawing.js').Stroke} Stroke
  *
@@ -53,8 +56,13 @@ export class WholeSteps {
   #authors = new Map();
   /** Those with incomplete steps. @type {Map<string, Author>} */
   #waiting = new Map();
-  /** By client: the first op of her last step in the reader's copy, which may show only a part of it. @type {Map<string, number>} */
-  #copied = new Map();
+  /**
+   * By client: the first op of her last step that the reader may show in part, because its copy has it, or because this client has made it
+   * under an earlier name.
+   *
+   * @type {Map<string, number>}
+   */
+  #shown = new Map();
   /** The strokes of a replay, from its first shape on. @type {Stroke[]} */
   #replay = [];
   /** The versions that have arrived as gaps while no step was waiting for them. */
@@ -75,10 +83,7 @@ export class WholeSteps {
     this.#inkmesh = inkmesh;
     this.#subscription = subscription;
     this.#hasDrawing = Boolean(copy);
-    for (const stroke of copy?.strokes ?? []) {
-      const [first] = stepOf(stroke);
-      if (first > (this.#copied.get(stroke.client) ?? 0)) this.#copied.set(stroke.client, first);
-    }
+    for (const stroke of copy?.strokes ?? []) this.#noteShown(stroke);
     this.#pass = pass;
     this.#alarm = new Alarm(inkmesh._clock, () => this.#take([]));
     subscription.on('strokes', (strokes) => this.#arrived(strokes));
@@ -90,7 +95,6 @@ export class WholeSteps {
       subscription.on(name, () => {
         this.#authors.clear();
         this.#waiting.clear();
-        this.#copied.clear();
         this.#replay = [];
         this.#gapped = 0;
         this.#hasDrawing = false;
@@ -100,7 +104,7 @@ export class WholeSteps {
 
   /** Whether the subscription's cursor is ahead of what was passed on, even of this client's own strokes. */
   get isLoading() {
-    return this.#replay.length > 0;
+    return this.#replay.length > 0 || this.#waiting.has(this.#inkmesh.client);
   }
 
   /** The same for the strokes of anybody. */
@@ -177,7 +181,9 @@ export class WholeSteps {
       }
     }
     for (const [client, author] of this.#waiting) {
-      const isShown = author.held.length > HELD_STROKES_MAX || isOver?.(author);
+      const isOwn = client === this.#inkmesh.client; // she has logged in again
+      if (isOwn) for (const stroke of author.held) this.#noteShown(stroke);
+      const isShown = isOwn || author.held.length > HELD_STROKES_MAX || isOver?.(author);
       for (const step of author.steps.values()) {
         const hereMs = author.op >= step.first + step.count - 1 ? SKIPPED_MS : SILENT_MS;
         const restMs = step.at + (this.#isAway(client) ? AWAY_MS : hereMs) - now;
@@ -211,11 +217,18 @@ export class WholeSteps {
     return total > 0 && total === present.length && !present.some((person) => person.client === client);
   }
 
+  /** @param {Stroke} stroke */
+  #noteShown(stroke) {
+    const [first] = stepOf(stroke);
+    if (first > (this.#shown.get(stroke.client) ?? -Infinity)) this.#shown.set(stroke.client, first);
+  }
+
   /** Begins to wait for the step of which a stroke is a part. @param {Stroke} stroke */
   #open(stroke) {
     const { client, op } = stroke;
     const [first, count] = stepOf(stroke);
-    if (!count || client === this.#inkmesh.client || first <= this.#copied.get(client)) return;
+    if (client === this.#inkmesh.client) this.#noteShown(stroke);
+    if (!count || first <= this.#shown.get(client)) return;
     /** @type {Author} */
     const author = this.#authors.get(client) ?? { held: [], steps: new Map(), op };
     const { passed, steps } = author;
