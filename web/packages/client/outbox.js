@@ -1,11 +1,12 @@
 import { Alarm } from './clock.js';
+import { shapeIn, shapeOf } from './drawing.js';
 import { FROZEN, InkmeshError, checkChannel, checkSize, isTemporary, troubleOf } from './errors.js';
 import { REMOVES_BYTES_MAX } from './number_ranges.js';
 import { isUnwanted, recordOf, viewOf } from './outbox_entry.js';
 import { OutboxKeeper } from './outbox_keeper.js';
 import { OutboxParking } from './outbox_parking.js';
 import { OutboxVersions, isSpare, joinRemoves, link, numberOf } from './outbox_versions.js';
-import { withdrawal } from './whole_steps.js';
+import { isWithdrawal, withdrawal } from './whole_steps.js';
 
 const OUTSTANDING_MAX = 64;
 const TRANSIT_MS_MAX = 16_000; // on the slowest line. More publishes would delay everything else there
@@ -33,6 +34,7 @@ const LEAVE_AFTER_MS_MAX = 60_000;
  *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
  *   - The versions of a step are skipped together, and only if none was sent and one later step replaces them all.
  *   - If some of them are taken back or not stored, a withdrawal tells readers how many, so that they do not wait for those.
+ *     It follows all removals that belong to that change, also those whose numbers are learned later.
  * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
  *
  * @typedef {import('./outbox_entry.js').Entry} Entry
@@ -49,7 +51,7 @@ export class Outbox {
   #keeper;
   #parking;
   #store = (/** @type {Waiting} */ entry) => void this.#keeper.store(recordOf(entry));
-  #versions = new OutboxVersions(this.#store, (channel, removal) => this.add(channel, [removal]));
+  #versions = new OutboxVersions(this.#store, (entry, removal) => this.#removeLate(entry, removal));
   /**
    * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
    * The same for a frozen drawing, in which removals wait too.
@@ -277,6 +279,32 @@ export class Outbox {
     }
   }
 
+  /**
+   * Removes a stroke whose number has only just become known.
+   *
+   * @param {Waiting} unwanted
+   * @param {Pick<Entry, 'removes' | 'after'>} removal
+   */
+  #removeLate({ channel, op, removes }, removal) {
+    const shape = shapeOf({ client: this.#inkmesh.client, op, removes });
+    for (const entry of this.#entries.values()) {
+      if (entry.channel !== channel) continue;
+      if (entry.isWithdrawal) this.#store(Object.assign(entry, { after: this.nextOp }));
+      // An undo has brought the shape back. A node may store that version, and delay the removal.
+      else if (entry.op > op && shapeIn(entry.removes) === shape) this.#versions.amend(entry, removal.removes);
+    }
+    this.add(channel, [removal]);
+  }
+
+  /** Whether it must wait for the publish with the op `after`, or as a withdrawal for a removal up to that one. @param {Waiting} entry */
+  #follows({ channel, after, isWithdrawal }) {
+    for (const other of isWithdrawal ? this.#entries.values() : []) {
+      if (other.op > after) break;
+      if (other.channel === channel && other.data === undefined && !other.isWithdrawal) return true;
+    }
+    return this.#entries.has(after);
+  }
+
   /** Whether the publish waits, and its stroke is not wanted any more. */
   isCancelled(op) {
     return isUnwanted(this.#entries.get(op) ?? {});
@@ -350,7 +378,7 @@ export class Outbox {
       }
       if (token.holds(channel)) continue;
       if (refused !== entry) {
-        if ((refused && (isAddition || refused.isFrozen)) || this.#entries.has(entry.after)) continue;
+        if ((refused && (isAddition || refused.isFrozen)) || this.#follows(entry)) continue;
         // Later additions wait, too: they are painted in the order in which they are stored.
         if (previous && !isStored(previous)) break;
         if (entry.notBefore > now) {
@@ -493,6 +521,7 @@ export class Outbox {
   /** @param {any} kept An Entry, which gets the fields of its progress. @param {number} sent @returns {Waiting} */
   #waitingOf(kept, sent, bytes = JSON.stringify(kept).length) {
     Object.assign(kept, { bytes, sent, addedAt: this.#inkmesh._clock.now(), dueAt: 0, copies: [] });
+    kept.isWithdrawal = isWithdrawal(kept);
     kept.calls = this.#inkmesh._token._calls;
     kept.acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
     kept.acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise

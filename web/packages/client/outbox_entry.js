@@ -38,6 +38,7 @@
  * @property {boolean} [isGuess] Its owner is.
  * @property {number} calls The token's `_calls` when it was made. -1 after it was parked because even a new token did not allow it.
  * @property {boolean} [isLoaded] An earlier page has made it.
+ * @property {boolean} isWithdrawal
  * @property {SentStep} [step]
  * @property {Waiting} [previous] The version that it replaces, while that waits.
  * @property {Waiting} [next] The version that replaces it.
