@@ -3,6 +3,7 @@ import { Emitter } from './emitter.js';
 import { InkmeshError, checkSize } from './errors.js';
 import { NumberRanges, splitRemoves } from './number_ranges.js';
 import { checkOptions } from './options.js';
+import { numberOf } from './outbox_versions.js';
 import { followSaving } from './saving.js';
 import { Shapes, checkId, hasId, withFields } from './shapes.js';
 import { UndoSteps } from './undo_steps.js';
@@ -89,6 +90,8 @@ export class Editor extends Emitter {
   #hidden = new WeakMap();
   /** The numbers that waiting versions have named, also of strokes that have not arrived. */
   #replaced = new NumberRanges();
+  /** By shape: the numbers that waiting publishes remove. @type {Map<string, import('./number_ranges.js').Removes>} */
+  #erased = new Map();
   /** Whether an own stroke was removed here, since strokes began to wait, before any node had its removal. */
   #isAhead = false;
   /** By the op of a stroke that was published again: its first op. @type {Map<number, number>} */
@@ -99,6 +102,12 @@ export class Editor extends Emitter {
   #joinsStep = false;
   /** So many strokes at the beginning are unchanged since the last `changed`. Infinity if nothing has changed. */
   #same = Infinity;
+  /**
+   * While the drawing is read again: what the next one consists of so far, and the own strokes that had their numbers before.
+   *
+   * @type {{strokes: object[], numbered: OwnStroke[]} | undefined}
+   */
+  #next;
   /** The functions that remove its listeners from the client. */
   #ends;
 
@@ -127,7 +136,8 @@ export class Editor extends Emitter {
     this.#shapes = new Shapes(client._clock, (name) => this._versions(name));
     this.#incoming = new WholeSteps(client, this.subscription, copy, (strokes) => this.#arrived(strokes));
     this.#readSaving = followSaving(client, this.subscription, (saving) => this.emit('saving', saving));
-    this.subscription.on('reset', () => this.#reset());
+    this.subscription.on('reset', () => this.#next || this.#reset());
+    this.subscription.on('state', () => this.#next && this.subscription.state === 'live' && this.#showNext());
     this.subscription.on('deleted', () => this.#deleted());
     this.subscription.on('refused', ({ code, message }) => {
       if (this.subscription.state === 'refused') this.emit('refused', new InkmeshError(code, message));
@@ -463,10 +473,13 @@ export class Editor extends Emitter {
     const notBefore = ms && ms * Math.ceil(this.client._clock.now() / ms);
     const old = [];
     const contents = [];
+    const erased = new Map();
     for (const { name, data, version } of changes) {
       const isErased = name && data === undefined;
       const latest = this.#drawing.latest(name);
-      const numbers = isErased ? removes : {};
+      const numbers = /** @type {import('./number_ranges.js').Removes} */ ({});
+      // A node may delay the erasure, and store the version that brings the shape back.
+      if (!latest) addNumbers(numbers, this.#erased.get(name));
       let replaced; // the op of the last version that has no acknowledgement
       for (const stroke of latest ? new Set([...this.#drawing.versions(name), latest]) : []) {
         const { origin, seq } = stroke.ack ?? stroke;
@@ -474,9 +487,13 @@ export class Editor extends Emitter {
           addNumbers(numbers, { [origin]: [[seq, seq]] });
         if (!this.#isOwn(stroke)) continue;
         old.push((replaced = stroke.op));
-        if (isErased) addNumbers(removes, outbox.erase(stroke.op));
+        if (isErased) addNumbers(numbers, outbox.erase(stroke.op));
       }
-      if (isErased) continue;
+      if (isErased) {
+        addNumbers(removes, numbers);
+        erased.set(name, numbers);
+        continue;
+      }
       const [part, ...surplus] = splitRemoves(numbers);
       for (const more of surplus) addNumbers(removes, more);
       let shape = name?.endsWith(VERSION) && name;
@@ -491,6 +508,7 @@ export class Editor extends Emitter {
     outbox.addWithdrawals();
     this.#inAll((editor) => {
       for (const op of old) editor.#endWaiting(op);
+      for (const [name, numbers] of erased) editor.#noteErased(name, numbers);
       editor.#addToDrawing(removals);
       for (const [i, { data, removes }] of contents.entries()) {
         const stroke = { data, removes, op: added[i].op };
@@ -530,6 +548,7 @@ export class Editor extends Emitter {
   }
 
   #addToDrawing(strokes) {
+    for (const stroke of this.#next ? strokes : []) this.#next.strokes.push(stroke);
     this.#changed(this.#drawing.add(strokes));
   }
 
@@ -542,6 +561,7 @@ export class Editor extends Emitter {
     this.#same = Infinity;
     this.#shapes.refresh(this.#drawing._touched);
     if (!this.#waiting.size) [this.#replaced, this.#isAhead] = [new NumberRanges(), false];
+    if (this.#erased.size && !this.client._outbox.has(this.channel)) this.#erased.clear();
     const changed = this.#shapes.takeChanged();
     if (changed.size) this.emit('shapes', changed);
     if (same < Infinity) this.emit('changed', Math.min(same, this.#drawing._size));
@@ -575,9 +595,9 @@ export class Editor extends Emitter {
   }
 
   /** @param {import('./outbox_entry.js').Entry} publish */
-  #acked({ op, removes, cancelled }, { origin, seq, removed }) {
+  #acked({ op, data, removes, cancelled }, { origin, seq, removed }) {
     // The client removes a stroke that is cancelled or replaced.
-    if (cancelled && !removed) this.#removeAhead([{ origin, seq }]);
+    if (cancelled && !removed) this.#removeAhead([{ origin, seq, op, data, removes }]);
     const stroke = this.#waiting.get(op);
     // Until now, a version has only hidden what it replaces.
     if (removes && (stroke || cancelled)) this.#addToDrawing([{ removes }]);
@@ -589,7 +609,13 @@ export class Editor extends Emitter {
 
   #removeAhead(strokes) {
     this.#isAhead = true;
-    this.#addToDrawing(strokes.map(({ origin, seq }) => ({ removes: { [origin]: [[seq, seq]] } })));
+    for (const stroke of strokes) this.#noteErased(this._nameOf(stroke), numberOf(stroke));
+    this.#addToDrawing(strokes.map((stroke) => ({ removes: numberOf(stroke) })));
+  }
+
+  #noteErased(name, numbers) {
+    if (!this.#erased.has(name)) this.#erased.set(name, {});
+    addNumbers(this.#erased.get(name), numbers);
   }
 
   #isPast({ origin, seq }) {
@@ -615,7 +641,7 @@ export class Editor extends Emitter {
     } else {
       // Brings back what was erased only here. A version has merely hidden those predecessors that had their acks.
       const hasErased = this.#isAhead || (removes && !(stroke && shapeIn(removes)));
-      if (hasErased && error.code !== 'deleted') this.subscription.restart();
+      if (hasErased && error.code !== 'deleted') this.#restart();
       this.emit('refused', error);
     }
     this.#report();
@@ -623,7 +649,7 @@ export class Editor extends Emitter {
 
   /** The application has withdrawn a publish. No ack follows if it was never sent. */
   #cancelled(op) {
-    if (this.#waiting.get(op).removes) this.subscription.restart(); // brings back what it has replaced only here
+    if (this.#waiting.get(op).removes) this.#restart();
     this.#endWaiting(op);
     this.#report();
   }
@@ -636,16 +662,35 @@ export class Editor extends Emitter {
       this.#steps = new UndoSteps();
       this.emit('steps');
     }
-    if (hasParked) this.subscription.restart(); // brings back what those publishes have erased only here
     this.#showUnacknowledged();
+    if (hasParked) this.#restart();
     this.#report();
   }
 
+  /** Brings back what was erased or replaced only here. The present drawing stays on the screen until all strokes have arrived again. */
+  #restart() {
+    this.#beginNext();
+    this.subscription.restart();
+  }
+
   #reset() {
+    this.#beginNext();
+    this.#showNext();
+  }
+
+  #beginNext() {
+    this.#next = { strokes: [], numbered: [...this.#numbered] };
+    this.#erased.clear();
+    this.#removeUnacknowledged();
+  }
+
+  #showNext() {
+    const { strokes, numbered } = this.#next;
+    this.#next = undefined;
     this.#drawing.clear();
     // They arrive again, unless the cluster has lost them.
-    for (const { op } of this.#numbered) this.#endWaiting(op);
-    this.#removeUnacknowledged();
+    for (const { op } of numbered) this.#endWaiting(op);
+    this.#addToDrawing(strokes);
     this.#same = 0;
     this.#report();
   }
