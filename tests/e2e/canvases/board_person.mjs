@@ -68,7 +68,7 @@ export class BoardPerson extends Person {
   /** A deletion is a version, and wins against concurrent ones if its number is higher. */
   static erasesUnseenVersions = true;
   static read = ({ e, gone, n }) => (e ? { id: e.id, n: numberOf(e) } : { id: gone[0], n });
-  static purgeOf = (strokes, n) => ({ data: { gone: [strokes[0].data.e.id], n }, removes: removesOf(strokes, true) });
+  static purgeOf = (strokes, n) => ({ data: { gone: [this.read(strokes[0].data).id], n }, removes: removesOf(strokes, true) });
   static replacement = ({ data: { e } }, n) => ({ e: { ...e, x: n, version: e.version + 1, versionNonce: nonceOf(n) } });
 
   static shown(strokes) {

@@ -7,7 +7,8 @@ import { Nodes } from './nodes.mjs';
 import { Search } from './search.mjs';
 import { stepsOf } from './steps.mjs';
 
-const SEEDS = [...Array.from({ length: 120 }, (_, i) => i + 1), 352, 1_774, 2_538, 3_392, 3_576, 5_213, 5_399, 5_545, 7_258, 8_975];
+const SEEDS = [...Array.from({ length: 120 }, (_, i) => i + 1), 352, 1_774, 2_538, 3_392, 3_576, 5_213, 5_399, 5_545, 7_258, 8_975,
+  10_376, 11_853, 13_228, 14_208, 14_676, 15_092, 15_463, 18_808, 19_018, 21_592];
 
 let nodes;
 before(async () => { nodes = await Nodes.start(); });
@@ -32,6 +33,21 @@ it('a reloaded board stops showing its last version, which somebody has erased m
   const search = new Search(nodes, await compileLibrary());
   // The seed of the line decides whether the acknowledgement comes after the strokes.
   for (let seed = 1; seed <= 8; ++seed) assert.equal((await search.play(steps.map((step) => ({ ...step, seed })))).failure, undefined);
+});
+
+it('a shape that is erased, brought back and erased again does not return while a node delays the first erasure', async () => {
+  const search = new Search(nodes, await compileLibrary());
+  // The first version has its number before the erasure, before the undo, or only later.
+  for (const [drawnMs, erasedMs, pattern] of [[1_000, 0, '.x.x.'], [0, 200, '.x.x.'], [0, 0, '..x.']]) {
+    for (const canvas of ['strokes', 'shapes']) {
+      await search.runSteps(`${canvas} ${drawnMs} ${erasedMs}`, () => [
+        { do: canvas }, { do: 'start', app: 'ann', ms: 50, thenMs: 1_000 }, { do: 'limit', app: 'ann', pattern },
+        { do: 'draw', app: 'ann', thenMs: drawnMs }, { do: 'erase', app: 'ann', thenMs: erasedMs }, { do: 'undo', app: 'ann', thenMs: 200 },
+        { do: 'erase', app: 'ann', thenMs: 3_000 },
+      ]);
+    }
+  }
+  assert.deepEqual(search.failed.map(({ seed, failure }) => `${seed}: ${failure.text}`), []);
 });
 
 it('a seed gives the same messages at the same simulated times', async () => {
