@@ -189,6 +189,24 @@ test('a new tab sends what an open tab has parked for its person, and nothing el
   release();
 });
 
+for (const isRefused of [false, true]) {
+  test(`the next person does not wait for a closed tab's work that ${isRefused ? 'was refused' : 'is being sent'}`, async () => {
+    const { storage, load } = browser();
+    const closed = await load({ token: ANN });
+    closed.editor.draw('of Ann');
+    closed.client.close();
+    const { network, clock, client } = await createClient({ client: 'other', token: ANN });
+    if (isRefused) network.check = (token) => (token === ANN ? 'expired' : undefined);
+    const sending = sendLeftovers({ storage, page: client, connect: { urls: URLS, WebSocket: network.WebSocket, clock, token: ANN } });
+    await clock.advance(100);
+    assert.equal(client.state.waiting, 1);
+    client.setToken(BOB);
+    await sending;
+    assert.equal(client.state.waiting, 0);
+    assert.equal((await storage.load('ann')).length, 1);
+  }); // prettier-ignore
+}
+
 test("a token for one drawing does not drop what waits for the person's other drawing", async () => {
   const { storage, load } = browser();
   const first = await load({ token: ANN });

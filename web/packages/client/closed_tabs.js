@@ -19,7 +19,6 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
   let sender;
   const end = () => {
     isOver = true;
-    if (page && page._leftovers === sender) page._leftovers = undefined; // the next person must not wait for it
     sender?.close();
   };
   const ends = [page?.on('state', ({ phase }) => phase === 'stopped' && end()), page?.on('_token', end)];
@@ -31,7 +30,7 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
       const left = release ? storage : partOf(storage, ({ isParked }) => isParked, { isParked: true });
       try {
         const entries = await left.load(client);
-        if (!entries.length) continue;
+        if (isOver || !entries.length) continue;
         // On encrypted boards, nodes must not read the names of people.
         sender = new InkmeshClient({
           ...connect,
@@ -42,8 +41,7 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
           name: undefined,
           color: undefined,
         });
-        if (page) page._leftovers = sender;
-        if (isOver) end();
+        if (page) countIn(page, sender);
         await sender.ready;
         for (; sender.state.waiting > 0 && !/refused|stopped/.test(sender.state.phase); await sender.once('state'))
           page?._changed();
@@ -56,6 +54,16 @@ export async function sendLeftovers({ storage, connect, locks, page }) {
   } finally {
     for (const off of ends) off?.();
   }
+}
+
+/** The page counts the sender's publishes as waiting, until it gets a token that may be another person's. */
+function countIn(page, sender) {
+  page._leftovers = sender;
+  const off = page.on('_token', () => {
+    off();
+    if (page._leftovers === sender) page._leftovers = undefined;
+    page._changed();
+  });
 }
 
 /**
