@@ -239,6 +239,35 @@ test('if a node refuses a removal, the strokes come back', async () => {
   assert.deepEqual(visible(), [1, 2]);
 });
 
+test('while the strokes are read again, the others stay, and those that the cluster has lost go at the end', async () => {
+  const { editor, clock, node, visible } = await editing({ count: 3 });
+  editor.erase([editor.strokes[0]]);
+  await node.send({ type: 'error', id: node.published[0].id, code: 'forbidden', message: 'no' });
+  await clock.advance(1_000);
+  const begin = () =>
+    node.send({ type: 'subscribed', id: node.socket.of('subscribe').pop().id, mode: 'full', cursor: {} });
+  await begin();
+  assert.deepEqual(visible(), [2, 3]);
+  await node.send({ type: 'strokes', strokes: [1, 2, 3].map((seq) => stroke(A, seq)) });
+  await node.reconnect();
+  await begin();
+  await node.send({ type: 'strokes', strokes: [stroke(A, 1)] }, { type: 'live', cursor: {}, complete: true });
+  assert.deepEqual(visible(), [1]);
+});
+
+test('a stroke whose moves are refused after an erasure is back at once, and stays', async () => {
+  const { editor, clock, node, visible } = await editing({ count: 2 });
+  editor.erase([editor.strokes[1]]);
+  editor.replace(editor.strokes[0], { n: 'moved' });
+  editor.replace(editor.waiting[0], { n: 'again' });
+  for (let i = 0; i < 3; ++i)
+    await node.send({ type: 'error', id: node.published[i].id, code: 'forbidden', message: 'no' });
+  assert.deepEqual(visible(), [1]);
+  await clock.advance(1_000);
+  await node.open(stroke(A, 1), stroke(A, 2));
+  assert.deepEqual(visible(), [1, 2]);
+});
+
 test('a reset during an erase does not bring the stroke back', async () => {
   const { editor, node, visible } = await editing({ count: 2 });
   editor.erase([editor.strokes[0]]);

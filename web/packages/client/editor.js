@@ -103,9 +103,9 @@ export class Editor extends Emitter {
   /** So many strokes at the beginning are unchanged since the last `changed`. Infinity if nothing has changed. */
   #same = Infinity;
   /**
-   * While the drawing is read again: what the next one consists of so far, and the own strokes that had their numbers before.
+   * While the drawing is read again: the strokes and own removals since then, and the own strokes that had their numbers before.
    *
-   * @type {{strokes: object[], numbered: OwnStroke[]} | undefined}
+   * @type {{strokes: {origin?: string}[], numbered: OwnStroke[]} | undefined}
    */
   #next;
   /** The functions that remove its listeners from the client. */
@@ -136,7 +136,10 @@ export class Editor extends Emitter {
     this.#shapes = new Shapes(client._clock, (name) => this._versions(name));
     this.#incoming = new WholeSteps(client, this.subscription, copy, (strokes) => this.#arrived(strokes));
     this.#readSaving = followSaving(client, this.subscription, (saving) => this.emit('saving', saving));
-    this.subscription.on('reset', () => this.#next || this.#reset());
+    this.subscription.on('reset', () => {
+      if (this.#next) this.#next.strokes = this.#next.strokes.filter(({ origin }) => !origin);
+      else this.#reset();
+    });
     this.subscription.on('state', () => this.#next && this.subscription.state === 'live' && this.#showNext());
     this.subscription.on('deleted', () => this.#deleted());
     this.subscription.on('refused', ({ code, message }) => {
@@ -478,8 +481,8 @@ export class Editor extends Emitter {
       const isErased = name && data === undefined;
       const latest = this.#drawing.latest(name);
       const numbers = /** @type {import('./number_ranges.js').Removes} */ ({});
-      // A node may delay the erasure, and store the version that brings the shape back.
-      if (!latest) addNumbers(numbers, this.#erased.get(name));
+      // A node may delay an erasure, and store the version that brings the shape back, and also the next erasure.
+      if (!latest || isErased) addNumbers(numbers, this.#erased.get(name));
       let replaced; // the op of the last version that has no acknowledgement
       for (const stroke of latest ? new Set([...this.#drawing.versions(name), latest]) : []) {
         const { origin, seq } = stroke.ack ?? stroke;
@@ -508,7 +511,7 @@ export class Editor extends Emitter {
     outbox.addWithdrawals();
     this.#inAll((editor) => {
       for (const op of old) editor.#endWaiting(op);
-      for (const [name, numbers] of erased) editor.#noteErased(name, numbers);
+      for (const [name, numbers] of erased) editor.#erased.set(name, numbers);
       editor.#addToDrawing(removals);
       for (const [i, { data, removes }] of contents.entries()) {
         const stroke = { data, removes, op: added[i].op };
@@ -600,7 +603,7 @@ export class Editor extends Emitter {
     if (cancelled && !removed) this.#removeAhead([{ origin, seq, op, data, removes }]);
     const stroke = this.#waiting.get(op);
     // Until now, a version has only hidden what it replaces.
-    if (removes && (stroke || cancelled)) this.#addToDrawing([{ removes }]);
+    if (removes && (stroke || cancelled || this.#next)) this.#addToDrawing([{ removes }]);
     // Its stroke may have arrived while another person used the client.
     if (removed || this.#isPast({ origin, seq })) this.#endWaiting(op);
     else if (stroke) this.#numbered.add(Object.assign(stroke, { ack: { origin, seq } }));
@@ -609,13 +612,12 @@ export class Editor extends Emitter {
 
   #removeAhead(strokes) {
     this.#isAhead = true;
-    for (const stroke of strokes) this.#noteErased(this._nameOf(stroke), numberOf(stroke));
+    for (const stroke of strokes) {
+      const name = this._nameOf(stroke);
+      if (!this.#erased.has(name)) this.#erased.set(name, {});
+      addNumbers(this.#erased.get(name), numberOf(stroke));
+    }
     this.#addToDrawing(strokes.map((stroke) => ({ removes: numberOf(stroke) })));
-  }
-
-  #noteErased(name, numbers) {
-    if (!this.#erased.has(name)) this.#erased.set(name, {});
-    addNumbers(this.#erased.get(name), numbers);
   }
 
   #isPast({ origin, seq }) {
@@ -660,6 +662,7 @@ export class Editor extends Emitter {
     for (const { op, ack } of this.waiting) if (isOther || !(ack || ops.has(op))) this.#endWaiting(op);
     if (isOther) {
       this.#steps = new UndoSteps();
+      this.#erased.clear();
       this.emit('steps');
     }
     this.#showUnacknowledged();
@@ -680,8 +683,6 @@ export class Editor extends Emitter {
 
   #beginNext() {
     this.#next = { strokes: [], numbered: [...this.#numbered] };
-    this.#erased.clear();
-    this.#removeUnacknowledged();
   }
 
   #showNext() {
@@ -691,6 +692,7 @@ export class Editor extends Emitter {
     // They arrive again, unless the cluster has lost them.
     for (const { op } of numbered) this.#endWaiting(op);
     this.#addToDrawing(strokes);
+    this.#removeUnacknowledged();
     this.#same = 0;
     this.#report();
   }
@@ -718,6 +720,7 @@ export class Editor extends Emitter {
   #removeUnacknowledged() {
     // A version hides its predecessors only while it waits, so they are back at once if it is parked.
     const removals = this.#unacknowledged.filter(({ op }) => !shapeIn(this.#waiting.get(op)?.removes));
+    this.#isAhead ||= removals.some(({ removes, cancelled }) => cancelled && shapeIn(removes));
     this.#addToDrawing(removals.map(({ removes }) => ({ removes })));
   }
 }

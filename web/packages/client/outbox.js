@@ -1,5 +1,4 @@
 import { Alarm } from './clock.js';
-import { shapeIn, shapeOf } from './drawing.js';
 import { FROZEN, InkmeshError, checkChannel, checkSize, isTemporary, troubleOf } from './errors.js';
 import { REMOVES_BYTES_MAX } from './number_ranges.js';
 import { isUnwanted, recordOf, viewOf } from './outbox_entry.js';
@@ -34,7 +33,7 @@ const LEAVE_AFTER_MS_MAX = 60_000;
  *   - What replaces or erases a dropped version is held until the storage has forgotten that version, which the next page would send.
  *   - The versions of a step are skipped together, and only if none was sent and one later step replaces them all.
  *   - If some of them are taken back or not stored, a withdrawal tells readers how many, so that they do not wait for those.
- *     It follows all removals that belong to that change, also those whose numbers are learned later.
+ *     It is held until earlier removals have ended, and also those that were added when a stroke's number became known.
  * The node has stored a publish when it has acknowledged it, or has sent its stroke back. A node without peers can only do the latter.
  *
  * @typedef {import('./outbox_entry.js').Entry} Entry
@@ -51,7 +50,12 @@ export class Outbox {
   #keeper;
   #parking;
   #store = (/** @type {Waiting} */ entry) => void this.#keeper.store(recordOf(entry));
-  #versions = new OutboxVersions(this.#store, (entry, removal) => this.#removeLate(entry, removal));
+  #versions = new OutboxVersions(this.#store, (channel, removal) => {
+    this.#late.set(channel, (this.#late.get(channel) ?? new Set()).add(this.nextOp));
+    this.add(channel, [removal]);
+  });
+  /** By channel: the ops of the removals that were added when a stroke's number became known. @type {Map<string, Set<number>>} */
+  #late = new Map();
   /**
    * By channel: the first publish for which there was no room. It alone is repeated, and the channel's other additions wait for it.
    * The same for a frozen drawing, in which removals wait too.
@@ -150,7 +154,7 @@ export class Outbox {
     const inkmesh = this.#inkmesh;
     const { size } = this;
     const hasParked = this.#parking.sort();
-    if (hasParked) this.#full.clear();
+    if (hasParked) for (const byChannel of [this.#full, this.#late]) byChannel.clear();
     if (isOther || hasParked || this.size > size) inkmesh.emit('_switched', isOther, hasParked);
     inkmesh._changed();
     this.pump();
@@ -279,32 +283,6 @@ export class Outbox {
     }
   }
 
-  /**
-   * Removes a stroke whose number has only just become known.
-   *
-   * @param {Waiting} unwanted
-   * @param {Pick<Entry, 'removes' | 'after'>} removal
-   */
-  #removeLate({ channel, op, removes }, removal) {
-    const shape = shapeOf({ client: this.#inkmesh.client, op, removes });
-    for (const entry of this.#entries.values()) {
-      if (entry.channel !== channel) continue;
-      if (entry.isWithdrawal) this.#store(Object.assign(entry, { after: this.nextOp }));
-      // An undo has brought the shape back. A node may store that version, and delay the removal.
-      else if (entry.op > op && shapeIn(entry.removes) === shape) this.#versions.amend(entry, removal.removes);
-    }
-    this.add(channel, [removal]);
-  }
-
-  /** Whether it must wait for the publish with the op `after`, or as a withdrawal for a removal up to that one. @param {Waiting} entry */
-  #follows({ channel, after, isWithdrawal }) {
-    for (const other of isWithdrawal ? this.#entries.values() : []) {
-      if (other.op > after) break;
-      if (other.channel === channel && other.data === undefined && !other.isWithdrawal) return true;
-    }
-    return this.#entries.has(after);
-  }
-
   /** Whether the publish waits, and its stroke is not wanted any more. */
   isCancelled(op) {
     return isUnwanted(this.#entries.get(op) ?? {});
@@ -367,6 +345,7 @@ export class Outbox {
     const isStored = ({ copies }) => copies.some((copy) => copy.node === this.#node);
     const unstored = new Set(); // the channels of additions
     const unwanted = new Set(); // ... and of those that are cancelled
+    const removing = new Set(); // the channels of removals, without withdrawals
     for (const entry of this.#entries.values()) {
       const { channel, previous } = entry;
       const isAddition = entry.data !== undefined;
@@ -377,8 +356,10 @@ export class Outbox {
         continue;
       }
       if (token.holds(channel)) continue;
+      if (!isAddition && !entry.isWithdrawal) removing.add(channel);
       if (refused !== entry) {
-        if ((refused && (isAddition || refused.isFrozen)) || this.#follows(entry)) continue;
+        if ((refused && (isAddition || refused.isFrozen)) || this.#entries.has(entry.after)) continue;
+        if (entry.isWithdrawal && (removing.has(channel) || this.#late.has(channel))) continue;
         // Later additions wait, too: they are painted in the order in which they are stored.
         if (previous && !isStored(previous)) break;
         if (entry.notBefore > now) {
@@ -532,6 +513,7 @@ export class Outbox {
 
   #remove({ op, channel }) {
     if (this.#full.get(channel)?.op === op) this.#full.delete(channel);
+    if (this.#late.get(channel)?.delete(op) && !this.#late.get(channel).size) this.#late.delete(channel);
     this.#entries.delete(op);
     this.#keeper.end(op);
     this.#inkmesh._changed();

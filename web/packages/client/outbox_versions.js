@@ -13,7 +13,7 @@ export class OutboxVersions {
 
   /**
    * @param {(entry: Waiting) => void} store Is called after each change of an entry.
-   * @param {(entry: Waiting, removal: {removes: Removes, after?: number}) => void} add Publishes a removal of the entry's stroke.
+   * @param {(channel: string, removal: {removes: Removes, after?: number}) => void} add Publishes a removal.
    */
   constructor(store, add) {
     this.#store = store;
@@ -39,8 +39,8 @@ export class OutboxVersions {
       if (copy.isRemoved) continue;
       copy.isRemoved = true;
       const removes = numberOf(copy);
-      if (new NumberRanges(next?.removes).has(copy) || this.amend(next, removes)) continue;
-      this.#add(entry, { removes, after: next?.op });
+      if (new NumberRanges(next?.removes).has(copy) || this.#amend(next, removes)) continue;
+      this.#add(entry.channel, { removes, after: next?.op });
     }
   }
 
@@ -53,7 +53,7 @@ export class OutboxVersions {
   skip(entry, remove) {
     const { previous, next } = entry;
     if (next) next.previous = previous;
-    if (next) this.amend(next, entry.removes);
+    if (next) this.#amend(next, entry.removes);
     if (previous) previous.next = next;
     remove();
     if (!previous || next) return;
@@ -68,7 +68,7 @@ export class OutboxVersions {
    * @param {Removes | undefined} removes
    * @returns {boolean} False if it is too late: a repeated publish must be the same.
    */
-  amend(entry, removes) {
+  #amend(entry, removes) {
     if (!entry || entry.sent > (entry.lacksNumber ? 1 : 0)) return false;
     entry.removes = joinRemoves(entry.removes, removes);
     this.#store(entry);
