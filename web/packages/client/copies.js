@@ -1,6 +1,7 @@
 import { Alarm, systemClock } from './clock.js';
 import { Drawing } from './drawing.js';
 import { Editor } from './editor.js';
+import { noteUnfinished } from './whole_steps.js';
 
 // After a change, a copy is renewed; earlier when the page is hidden, or the connection begins or ends.
 const COPY_MS = 2_000;
@@ -78,9 +79,15 @@ export class Copies {
     const client = this.#client;
     const { channel } = subscription;
     const drawing = new Drawing(); // unlike the editor's, it has only what nodes have confirmed
+    const unfinished = new Map(copy?.unfinished);
     const save = (isOver) => {
       renewal.clear();
-      const text = JSON.stringify({ cursor: subscription.cursor, strokes: drawing.content, owner: client._owner.id });
+      const text = JSON.stringify({
+        cursor: subscription.cursor,
+        strokes: drawing.content,
+        owner: client._owner.id,
+        unfinished: unfinished.size ? [...unfinished] : undefined,
+      });
       const kept = !isOver && this.#isOwn && text.length <= COPY_LENGTH_MAX ? text : undefined;
       this.#saving = this.#storage.keepCopy(channel, kept).catch((error) => client.emit('copy_failed', error));
     };
@@ -94,6 +101,7 @@ export class Copies {
     };
     if (copy?.strokes) take(copy.strokes); // a copy that is unread or encrypted must not be replaced by an empty one
     subscription.on('strokes', take);
+    subscription.on('strokes', (strokes) => noteUnfinished(unfinished, strokes));
     subscription.on('reset', () => {
       drawing.clear();
       take([]);

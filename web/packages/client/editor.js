@@ -38,6 +38,7 @@ const STEP_BYTES = 40; // what the field `step` adds to a version
  * @property {Record<string, number>} cursor
  * @property {import('./drawing.js').Stroke[]} strokes
  * @property {string} [owner] For open(): who has read it.
+ * @property {[client: string, step: number[]][]} [unfinished] For open(): the steps of which only a part has arrived.
  */
 
 /**

@@ -50,6 +50,21 @@ function stepOf(stroke) {
   return Number.isInteger(first) && Number.isInteger(count) && first <= op && op < first + count ? [first, count] : [];
 }
 
+/**
+ * Follows which steps have arrived only in part. Others may replace that part, and a copy's strokes then do not show the step.
+ *
+ * @param {Map<string, number[]>} unfinished By client: the first op and the size of her last step.
+ * @param {Stroke[]} strokes
+ */
+export function noteUnfinished(unfinished, strokes) {
+  for (const stroke of strokes) {
+    const step = stepOf(stroke);
+    const [first, count] = step.length > 0 ? step : (unfinished.get(stroke.client) ?? []);
+    if (stroke.op < first + count - 1) unfinished.set(stroke.client, [first, count]);
+    else unfinished.delete(stroke.client);
+  }
+}
+
 /** Passes on a subscription's strokes, so that all strokes of a step come in one call. */
 export class WholeSteps {
   /** By client. @type {Map<string, Author>} */
@@ -83,6 +98,7 @@ export class WholeSteps {
     this.#inkmesh = inkmesh;
     this.#subscription = subscription;
     this.#hasDrawing = Boolean(copy);
+    for (const [client, [first]] of copy?.unfinished ?? []) this.#shown.set(client, first);
     for (const stroke of copy?.strokes ?? []) this.#noteShown(stroke);
     this.#pass = pass;
     this.#alarm = new Alarm(inkmesh._clock, () => this.#take([]));
