@@ -713,7 +713,15 @@ export class Editor extends Emitter {
 
   #showUnacknowledged() {
     for (const { op, data, removes, cancelled } of this.#unacknowledged) {
-      if (!cancelled && data !== undefined && !this.#waiting.has(op)) this.#keepWaiting({ op, data, removes });
+      if (cancelled || data === undefined || this.#waiting.has(op)) continue;
+      const stroke = { op, data, removes };
+      // A version can arrive, and be replaced by somebody else, while it waits for its ack. The next one then does not name it.
+      const other = this.#drawing.latest(this._nameOf(stroke));
+      if (other && !other.origin) {
+        if (other.op > op) continue;
+        this.#endWaiting(other.op);
+      }
+      this.#keepWaiting(stroke);
     }
     this.#removeUnacknowledged();
   }
