@@ -48,6 +48,22 @@ describe('a disk that is not mounted', { skip: !mayMount && 'it needs root, moun
     assert.deepEqual(await drawn(node), ['a']);
   });
 
+  it('gets no store where a service with ReadWritePaths= has the mount point bound to itself', async (test) => {
+    const mount = async (...words) => {
+      await succeeds('mount', ...words, point);
+      test.after(() => succeeds('umount', '--lazy', point));
+    };
+    await mount('--bind', point);
+    const node = await nodeIn(test, point);
+    assert.match(await refusalOf(node), NOT_MOUNTED);
+    assert.deepEqual(await readdir(point), []);
+
+    await mount('-t', 'tmpfs', 'tmpfs');
+    await mount('--bind', point);
+    await draw(await started(node), 'a');
+    assert.deepEqual(await drawn(node), ['a']);
+  });
+
   it('gets no backup and no restored store', async (test) => {
     const live = await started(await nodeIn(test, path.join(folder, 'live')));
     await draw(live, 'a');

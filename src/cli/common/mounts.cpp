@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <memory>
+#include <sstream>
 #include <stdexcept>
 
 #include "base/text.h"
@@ -13,18 +15,13 @@
 namespace inkmesh::cli {
 namespace {
 
-/// `table`: in the format of /etc/fstab. An automount point is mounted only once its file system is.
-std::vector<std::string> mount_points_in(const char* table) {
-  std::vector<std::string> points;
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "re"), ::endmntent);
-  while (const mntent* const entry = file ? ::getmntent(file.get()) : nullptr) {
-    if (std::string_view(entry->mnt_type) != "autofs") points.emplace_back(entry->mnt_dir);
-  }
-  return points;
-}
-
 std::vector<std::string> expected_mount_points() {
-  std::vector<std::string> points = mount_points_in("/etc/fstab");
+  std::vector<std::string> points;
+  const std::unique_ptr<FILE, int (*)(FILE*)> fstab(::setmntent("/etc/fstab", "re"), ::endmntent);
+  while (const mntent* const entry = fstab ? ::getmntent(fstab.get()) : nullptr) {
+    // A folder is bound to itself only to give it other options.
+    if (std::string_view(entry->mnt_fsname) != entry->mnt_dir) points.emplace_back(entry->mnt_dir);
+  }
   std::error_code has_no_units;
   for (const auto& unit : std::filesystem::directory_iterator("/etc/systemd/system", has_no_units)) {
     if (unit.path().extension() != ".mount") continue;
@@ -36,7 +33,43 @@ std::vector<std::string> expected_mount_points() {
   return points;
 }
 
+/// The kernel writes a space, a tab, a line break and a backslash as three octal digits.
+std::string unescaped(std::string path) {
+  for (std::size_t at = 0; (at = path.find('\\', at)) != std::string::npos; ++at)
+    path.replace(at, 4, 1, static_cast<char>(std::stoi(path.substr(at + 1, 3), nullptr, 8)));
+  return path;
+}
+
+struct Mount {
+  std::string parent;
+  std::string device;
+  std::filesystem::path root;  ///< the folder of the device that shows at `point`
+  std::filesystem::path point;
+  bool is_subvolume = false;  ///< of Btrfs, which may be mounted where it shows anyway
+
+  bool only_repeats(const Mount& below) const {
+    return !is_subvolume && device == below.device &&
+           root.lexically_relative(below.root) == point.lexically_relative(below.point);
+  }
+};
+
 }  // namespace
+
+std::vector<std::string> mounted_points(std::istream& mountinfo) {
+  std::map<std::string, Mount> mounts;
+  for (std::string line; std::getline(mountinfo, line);) {
+    std::string id, parent, device, root, point;
+    std::istringstream(line) >> id >> parent >> device >> root >> point;
+    if (line.find(" - autofs ") != std::string::npos) continue;
+    mounts[id] = {parent, device, unescaped(root), unescaped(point), ends_with(line, ",subvol=" + root)};
+  }
+  std::vector<std::string> points;
+  for (const auto& [id, mount] : mounts) {
+    const auto below = mounts.find(mount.parent);
+    if (below == mounts.end() || !mount.only_repeats(below->second)) points.push_back(mount.point);
+  }
+  return points;
+}
 
 std::string missing_mount(const std::string& path, const std::vector<std::string>& expected,
                           const std::vector<std::string>& mounted) {
@@ -53,8 +86,9 @@ std::string mount_problem(const std::string& path) {
   std::error_code is_unreachable;
   // This also triggers an automount.
   const std::filesystem::path real = std::filesystem::weakly_canonical(absolute / ".", is_unreachable);
+  std::ifstream mountinfo("/proc/self/mountinfo");
   const std::string point =
-      missing_mount(is_unreachable ? absolute : real, expected_mount_points(), mount_points_in("/proc/self/mounts"));
+      missing_mount(is_unreachable ? absolute : real, expected_mount_points(), mounted_points(mountinfo));
   if (point.empty()) return {};
   return point + " is not mounted, so " + path +
          " would be on the wrong disk. Mount it. If that disk is gone for good, " +
