@@ -11,6 +11,8 @@ const SKIPPED_MS = 5_000; // she has sent later strokes, so a node has probably 
 const HELD_STROKES_MAX = 100_000;
 const OPEN_STEPS_MAX = 128; // twice the publishes that an outbox has on their way
 
+const UNFINISHED_MAX = 1_000; // authors in a copy. Those who have been silent for longest make room
+
 const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
 
 /**
@@ -60,8 +62,9 @@ export function noteUnfinished(unfinished, strokes) {
   for (const stroke of strokes) {
     const step = stepOf(stroke);
     const [first, count] = step.length > 0 ? step : (unfinished.get(stroke.client) ?? []);
+    unfinished.delete(stroke.client);
     if (stroke.op < first + count - 1) unfinished.set(stroke.client, [first, count]);
-    else unfinished.delete(stroke.client);
+    if (unfinished.size > UNFINISHED_MAX) unfinished.delete(unfinished.keys().next().value);
   }
 }
 
