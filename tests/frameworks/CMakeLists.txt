@@ -4,5 +4,5 @@ add_test(NAME frameworks.install
 set_tests_properties(frameworks.install PROPERTIES FIXTURES_SETUP framework_packages LABELS "frameworks;web" TIMEOUT 300 COST 100)
 
 inkmesh_js_test(frameworks.hooks hooks.test.mjs BROWSER LABELS frameworks web FIXTURES e2e_packages framework_packages)
-inkmesh_js_test(frameworks.examples examples.test.mjs BROWSER LONG LABELS frameworks web FIXTURES e2e_packages framework_packages)
+inkmesh_js_test(frameworks.examples examples.test.mjs BROWSER LONG COSTLY LABELS frameworks web FIXTURES e2e_packages framework_packages)
 inkmesh_js_test(frameworks.types types.test.mjs LABELS frameworks web FIXTURES framework_packages)
