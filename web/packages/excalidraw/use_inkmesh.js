@@ -68,9 +68,9 @@ export function useInkmesh(channel, options = {}) {
   }, [mistake]);
 
   /** Stays the same: another function alone is no reason for a request. */
-  const fetchToken = useCallback(async () => {
+  const fetchToken = useCallback(async (/** @type {{channels: string[]}} */ needed) => {
     const given = latest.current.token;
-    const text = typeof given === 'function' ? await given() : given;
+    const text = typeof given === 'function' ? await given(needed) : given;
     setFetched(text);
     return text;
   }, []);
