@@ -458,8 +458,9 @@ void Person::serve() {
 }
 
 void Person::greet() {
-  clients_.send(to_,
-                told::StateWanted{share_bytes(yjs::write_state_vector(document_->content().summary().state_vector()))});
+  // An HTTP request has brought its update already.
+  const yjs::StateVector vector = is_request() ? yjs::StateVector() : document_->content().summary().state_vector();
+  clients_.send(to_, told::StateWanted{share_bytes(yjs::write_state_vector(vector))});
   is_greeted_ = true;
   is_listening_ = !is_request();
 }

@@ -13,6 +13,18 @@ namespace {
 /// A longer update is written again, which joins its structs.
 constexpr std::size_t kStoredWholeBytesMax = 1'000;
 
+/// The part of the state vector with the update's clients. A document may have had very many others.
+yjs::StateVector vector_for(const yjs::Outline& update, const yjs::Summary& stored) {
+  const auto& ranges = stored.inserted().ranges();
+  yjs::StateVector vector;
+  for (const auto& [first, end] : update.inserted) {
+    if (!vector.empty() && vector.back().client == first.client) continue;
+    if (const auto known = ranges.find({first.client, 0}); known != ranges.end())
+      vector.push_back({first.client, known->second});
+  }
+  return vector;
+}
+
 }  // namespace
 
 bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
@@ -26,7 +38,7 @@ bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
 UpdateNews::UpdateNews(CheckedUpdatePtr update, const yjs::Summary& stored) : update_(std::move(update)) {
   const yjs::Outline& outline = update_->outline;
   if (update_->bytes.size() <= kStoredWholeBytesMax && outline.is_regular && !overlaps(outline, stored)) return;
-  selection_ = yjs::Selection{std::make_shared<const yjs::StateVector>(stored.state_vector()), nullptr, true};
+  selection_ = yjs::Selection{std::make_shared<const yjs::StateVector>(vector_for(outline, stored)), nullptr, true};
   selection_->written = std::make_shared<const yjs::Deletions>(stored.deleted().missing(outline.deletions));
 }
 
