@@ -95,20 +95,26 @@ WholeDrawing drawing_in(store::StoreFile& file, const Channel& channel, PaintedS
   return drawing;
 }
 
-/// As one update. The rules of the room into which it is imported decide about deleted content.
-std::string document_in(const Strokes& strokes) {
-  yjs::UpdateCollector collector(SIZE_MAX);
-  std::vector<SharedBytes> updates;
-  for (const StrokePtr& stroke : strokes) {
-    auto taken = collector.take(stroke->data, stroke->origin, stroke->seq, 0);
+class StoredDocument {
+ public:
+  void take(const Stroke& stroke) {
+    auto taken = collector_.take(stroke.data, stroke.origin, stroke.seq, 0);
     if (taken.outcome == yjs::UpdateCollector::Outcome::update &&
         std::holds_alternative<yjs::Outline>(yjs::outline_of(taken.update, SIZE_MAX)))
-      updates.push_back(std::make_shared<const std::string>(std::move(taken.update)));
+      updates_.push_back(std::make_shared<const std::string>(std::move(taken.update)));
   }
-  yjs::Selection everything;
-  everything.keeps_deleted = true;
-  return yjs::combine(updates, everything).at(0);
-}
+
+  /// The rules of the room into which it is imported decide about deleted content.
+  std::string as_one_update() const {
+    yjs::Selection everything;
+    everything.keeps_deleted = true;
+    return std::move(yjs::combine(updates_, everything).at(0));
+  }
+
+ private:
+  yjs::UpdateCollector collector_{SIZE_MAX};
+  std::vector<SharedBytes> updates_;
+};
 
 int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, Console& console) {
   const bool is_room = !arguments.room.empty();
@@ -116,10 +122,10 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   if (folder.file().is_deleted(arguments.channel))
     throw std::runtime_error(name +
                              " was deleted before the last run of this backup. Use an older generation of the folder");
-  Strokes edits;
+  StoredDocument document;
   StoredDrawing stored;
   const StoredLog log(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel,
-                      [&](const StrokePtr& stroke) { is_room ? edits.push_back(stroke) : stored.take(*stroke); });
+                      [&](const StrokePtr& stroke) { is_room ? document.take(*stroke) : stored.take(*stroke); });
   const TimeUs complete_us = folder.manifest().complete_us;
   if (log.is_empty) {
     console.warn("the backup has nothing of " + name +
@@ -133,7 +139,7 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   if (!arguments.output.empty()) output.emplace(arguments.output);
   std::string content;
   if (is_room) {
-    const std::string update = document_in(edits);
+    const std::string update = document.as_one_update();
     output ? output->save(update) : print_flushed(update);
     content = size_text(update.size());
   } else {
