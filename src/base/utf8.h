@@ -49,4 +49,13 @@ inline void append_utf8(std::string& out, char32_t character) {
     out += static_cast<char>(0x80U | (character >> 6U * i & 0x3fU));
 }
 
+/// The first characters of a text, as far as they fit.
+inline std::string shortened(const std::string& text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  std::size_t end = bytes_max;
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U)
+    --end;
+  return text.substr(0, end);
+}
+
 }  // namespace inkmesh

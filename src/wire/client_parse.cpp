@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/json_scanner.h"
+#include "base/utf8.h"
 #include "model/resolved_ops.h"
 #include "model/timestamp_unit.h"
 #include "wire/client_codec.h"
@@ -199,10 +200,16 @@ class Reader {
     return true;
   }
 
-  bool person_text(Field field, std::size_t bytes_max, std::string& out) {
-    if (!text(field, out)) return false;
-    return valid_text(out, bytes_max) ||
-           wrong(field, "at most " + std::to_string(bytes_max) + " bytes without control characters");
+  bool person_name(std::string& out) {
+    if (!text("name", out)) return false;
+    out = shortened(out, kUserNameBytesMax);
+    return valid_text(out, kUserNameBytesMax) || wrong("name", "a text without control characters");
+  }
+
+  bool person_color(std::string& out) {
+    if (!text("color", out)) return false;
+    return valid_text(out, kUserColorBytesMax) ||
+           wrong("color", "at most " + std::to_string(kUserColorBytesMax) + " bytes without control characters");
   }
 
   bool channel_name(std::string& out) {
@@ -290,8 +297,8 @@ class Reader {
 
 bool read(Reader& in, ClientHello& out) {
   if (in.has("client") && !in.short_name("client", out.client.emplace())) return false;
-  if (in.has("name") && !in.person_text("name", kUserNameBytesMax, out.name)) return false;
-  if (in.has("color") && !in.person_text("color", kUserColorBytesMax, out.color)) return false;
+  if (in.has("name") && !in.person_name(out.name)) return false;
+  if (in.has("color") && !in.person_color(out.color)) return false;
   return !in.has("token") || in.text("token", out.token.emplace());
 }
 

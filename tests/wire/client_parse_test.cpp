@@ -42,10 +42,19 @@ TEST(ClientParse, Hello) {
   EXPECT_EQ(person.name, "Zoë");
   EXPECT_EQ(person.color, "#e5383b");
   expect_refused(R"({"type":"hello","name":"a\nb"})", ErrorCode::bad_message, std::nullopt,
-                 "name must be at most 100 bytes without control characters");
+                 "name must be a text without control characters");
   const auto bare = parsed<ClientHello>(R"({"type":"hello"})");
   EXPECT_FALSE(bare.client);
   EXPECT_FALSE(bare.token);
+}
+
+TEST(ClientParse, ALongNameIsCutBetweenCharacters) {
+  for (const std::string letter : {"a", "ж", "語", "🎨"}) {
+    std::string name = "x";
+    while (name.size() + letter.size() <= kUserNameBytesMax)
+      name += letter;
+    EXPECT_EQ(parsed<ClientHello>(R"({"type":"hello","name":")" + name + letter + R"("})").name, name);
+  }
 }
 
 TEST(ClientParse, Ping) {

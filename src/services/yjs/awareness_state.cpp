@@ -2,6 +2,7 @@
 
 #include "base/json_scanner.h"
 #include "base/json_writer.h"
+#include "base/utf8.h"
 #include "services/yjs/lib0.h"
 
 namespace inkmesh::yjs {
@@ -31,12 +32,8 @@ JsonSlice last_field(std::string_view object, std::string_view name) {
 
 std::string name_in_state(std::string_view state) {
   const JsonSlice value = last_field(last_field(state, "user").text, "name");
-  std::string name = value.kind == JsonKind::string ? json_unescape(value.text).value_or("") : "";
-  if (name.size() <= kAuthorNameBytesMax) return name;
-  std::size_t end = kAuthorNameBytesMax;
-  while ((static_cast<unsigned char>(name[end]) & 0xC0U) == 0x80U)
-    --end;
-  return name.substr(0, end);
+  if (value.kind != JsonKind::string) return {};
+  return shortened(json_unescape(value.text).value_or(""), kAuthorNameBytesMax);
 }
 
 bool asks_for_user(std::string_view state) {
