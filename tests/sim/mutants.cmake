@@ -112,6 +112,7 @@ foreach(pair
     confirm_own_copy=ClusterId.ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart
     trust_newcomers=OtherClusters.ATestNodeRunsAtALiveAddressAndItsFileHasAnotherOne
     repair_waits_for_removed=ShorterFile.AStrokeThatIsDamagedEverywhereDoesNotWaitForADeadNode
+    wait_for_unlisted_damage=Orphans.ASearchIsRepeatedForDamageThatTheRepairsHadNoRoomFor
     forget_joining_holders=ListChange.AStrokeIsNotLostWhileANewNodeThatHasRunIsDown
     confirm_while_leaving=ShorterFile.ALeavingNodeThatHasMovedConfirmsNothingToOneThatIsCutOff
     hide_removal=Keys/Retired.ANodeThatBootsIsToldAndDisturbsNobody/false

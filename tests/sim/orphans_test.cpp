@@ -221,5 +221,42 @@ TEST(Orphans, NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete) {
   EXPECT_TRUE(scene.holds());
 }
 
+TEST(Orphans, ASearchIsRepeatedForDamageThatTheRepairsHadNoRoomFor) {
+  Options options = calm(3, 3, 2);
+  options.limits.damaged_records = 1;
+  Scene scene(options);
+  SimNode& node = scene.world.node(0);
+  SimClient& author = scene.world.client("author", 0);
+  author.set_stay(true);
+  author.publish("other");
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 4_s));
+  const Origin former = node.origin();
+  node.crash(false);
+  node.start();
+  scene.world.run_for(3_s);
+  author.publish(kDrawing);
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 4_s));
+
+  // The first record waits for a peer, and fills the list. The second is also in memory.
+  scene.world.network().isolate(0);
+  ASSERT_TRUE(node.store().damage("other", former, 1));
+  node.feed(DamageFound{"other", {{former, 1}}});
+  ASSERT_TRUE(node.store().damage(kDrawing, node.origin(), 1));
+  RangeSet removes({{node.origin(), {{2, 2}}}});
+  core::add_marked(removes, core::kExpunged);
+  author.remove(kDrawing, removes);
+  scene.world.run_for(500_ms);
+  author.subscribe(kDrawing);
+  ASSERT_TRUE(scene.live(author, kDrawing));
+  ASSERT_NE(node.core().status().damage_overflows, 0U);
+
+  scene.world.network().heal_all();
+  EXPECT_TRUE(scene.world.run_until_true([&] { return author.subscription(kDrawing).complete; }, 10_s));
+  EXPECT_EQ(node.store().damaged(), 0U);
+  EXPECT_TRUE(scene.converges(10_s));
+}
+
 }  // namespace
 }  // namespace inkmesh::sim::orphans_test

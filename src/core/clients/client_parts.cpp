@@ -13,7 +13,7 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
                first_request(given.seed, 2)),
       size_limits(basics, given.size_limits),
       publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated, size_limits),
-      orphans(basics, publisher),
+      orphans(basics, publisher, sync.repairs),
       painted(basics, orphans, versions),
       cursor_checks(basics),
       history_pages(basics, sync.catch_up, cursor_checks, orphans, painted, given.limits.history_pages),

@@ -145,8 +145,12 @@ void Orphans::remove(ChannelLog& log) {
 
 void Orphans::search_if_stale(ChannelLog& log) {
   ViewSearch& state = log.view.search;
-  if (!state.is_stale || state.is_running || !log.watches_duplicates()) return;
+  if (state.is_running || !log.watches_duplicates()) return;
+  // Readers that are served from memory would never meet the record that they wait for.
+  if (state.is_damaged && state.is_unlisted && repairs_.has_room()) log.suspect_view();
+  if (!state.is_stale) return;
   state.is_running = true;
+  state.is_unlisted = false;
   state.has_versions = false;
   ++state.version;
   queued_.emplace_back(&log);

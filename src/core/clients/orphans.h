@@ -30,14 +30,15 @@
 #include "core/clients/clashes.h"
 #include "core/clients/publish.h"
 #include "core/log/basics.h"
+#include "core/sync/repair.h"
 #include "model/duplicates.h"
 
 namespace inkmesh::core {
 
 class Orphans : Basics {
  public:
-  Orphans(const Basics& basics, Publisher& publisher)
-      : Basics(basics), publisher_(publisher), clashes_(basics, publisher, [this](ChannelLog& log) {
+  Orphans(const Basics& basics, Publisher& publisher, const Repairs& repairs)
+      : Basics(basics), publisher_(publisher), repairs_(repairs), clashes_(basics, publisher, [this](ChannelLog& log) {
           remove(log);
           notify(log);
         }) {}
@@ -78,6 +79,7 @@ class Orphans : Basics {
   void notify(ChannelLog& log);
 
   Publisher& publisher_;
+  const Repairs& repairs_;
   Clashes clashes_;
   std::deque<ChannelRef> queued_;  ///< wait for their search
   std::size_t searches_ = 0;       ///< running

@@ -32,6 +32,8 @@ struct ViewSearch {
   bool is_stale = false;    ///< the store may have removals or duplicates that the view lacks
   bool is_running = false;  ///< or queued. Readers wait
   bool is_damaged = false;  ///< the last search has met a damaged record, which may be a removal
+  bool is_unlisted =
+      false;  ///< since it began, Repairs has had no room for a damaged record, and needs another read to find it
   bool has_history = false;   ///< searches also read the history, because strokes were expunged
   bool has_versions = true;   ///< false: the last search has found no later version of a shape, and none has come since
   std::uint32_t version = 0;  ///< rises when a search begins or ends, and with each change of the orphans

@@ -37,11 +37,12 @@ Repairs::Repairs(const Basics& basics, const PeerCopies& copies, LostStrokes& lo
 void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record) {
   const Record key{channel, record.origin, record.seq};
   if (wanted_.count(key) != 0) return;
-  if (wanted_.size() >= wanted_max_) {
+  ChannelLog* const channel_log = logs_.find(channel);
+  if (!has_room()) {
     ++overflows_;
+    channel_log->view.search.is_unlisted = true;
     return;
   }
-  ChannelLog* const channel_log = logs_.find(channel);
   const OriginLog* const log = channel_log->find(record.origin);
   // The store may be ahead of its reports.
   if (log == nullptr || log->committed() < record.seq) return;

@@ -69,6 +69,9 @@ class Repairs : Basics {
   std::uint64_t overflows() const {
     return overflows_;
   }
+  bool has_room() const {
+    return wanted_.size() < wanted_max_;
+  }
   std::size_t wanted() const {
     return wanted_.size();
   }
