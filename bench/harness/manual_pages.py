@@ -95,8 +95,9 @@ def _overload(results: Results, run: Run) -> str:
     # A missing delivery of an acknowledged stroke may be a loss, and inkmesh does not get the benefit of that doubt.
     if run.contestant.startswith("inkmesh") and int(backlog[1]) > PEOPLE * int(backlog[2]):
         return ""
-    return (f"{DRAWINGS[run.part]:,} drawings need {offered:,} deliveries a second, and `{run.contestant}` reaches {rounded(most)} "
-            "at full speed. Its rounds that ended with a backlog do not count.")
+    name = NAMES[run.contestant].strip("*").replace(", ", " with ")
+    return (f"{DRAWINGS[run.part]:,} drawings need {offered:,} deliveries a second, and {name} reaches {rounded(most)} "
+            "when each person waits for the last stroke. A round does not count if its backlog did not clear in time.")
 
 
 def _with_failures(results: Results, text: str, runs: Sequence[Run]) -> str:
@@ -212,7 +213,7 @@ def _sizing(results: Results) -> str:
                Column(f"an SSD of {SSD_ENDURANCE_TB} TBW lasts", "written_kib_per_s", "years",
                       lambda kib_per_s: SSD_ENDURANCE_TB / tb_a_day(kib_per_s) / 365))
     rows = [Row((f"{drawings * PEOPLE:,}", f"{drawings * PEOPLE * RATE:,}"), part) for part, drawings in DRAWINGS.items()]
-    return _table(results, ("people", "strokes a second"), columns, rows)
+    return _table(results, ("people", "strokes drawn a second"), columns, rows)
 
 
 def _full_speed(results: Results) -> str:

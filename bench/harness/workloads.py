@@ -123,7 +123,7 @@ WORKLOADS = [
              counts_bytes=True),
     Workload("mesh-closed", "300 drawings, as fast as possible: each of 900 people draws when its last stroke has arrived",
              ["mesh", "--drawings", "300", "--rate", "0"], nodes=3, servers_cpus="free", short=False,
-             plots=("cpu_us_per_delivery", "deliveries_per_s", "latency")),
+             headline="deliveries_per_s", plots=("cpu_us_per_delivery", "deliveries_per_s", "latency")),
     Workload("mesh-fast", "300 drawings, 15 strokes/s per person, or with --manual two thirds of inkmesh's full speed",
              ["mesh", "--drawings", "300", "--rate", "15"], nodes=3, servers_cpus="free", short=False, seconds=10, warm=5,
              headline="latency_p99"),

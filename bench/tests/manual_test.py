@@ -75,7 +75,7 @@ class Pages(unittest.TestCase):
 
         backlog = 'deliveries: 300 lost; 100 strokes were not acknowledged'
         self.assertIn('| overloaded | 0 of 1 |', cells(backlog, 5_000))
-        self.assertIn('need 13,500 deliveries a second, and `inkmesh` reaches 5,000', cells(backlog, 5_000))
+        self.assertIn('need 13,500 deliveries a second, and inkmesh reaches 5,000', cells(backlog, 5_000))
         self.assertIn(backlog, cells(backlog, 14_000))
         self.assertIn('301 lost', cells('deliveries: 301 lost; 100 strokes were not acknowledged', 5_000))
 
