@@ -13,6 +13,7 @@
 #include "cli/admin/own_node.h"
 #include "cli/common/commands.h"
 #include "cli/common/terminal.h"
+#include "config/config_paths.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
 
@@ -105,7 +106,10 @@ int run_check(const CheckArguments& arguments) {
   const NodeId evident = arguments.node.empty() ? evident_node(cluster) : NodeId();
   const bool leaves = arguments.may_leave && find_node(cluster.nodes, arguments.node) == nullptr;
   const NodeId own = leaves ? NodeId() : arguments.node;
-  if (!own.empty()) require_node(cluster, arguments.path, own);
+  if (!own.empty()) {
+    require_node(cluster, arguments.path, own);
+    config::require_no_stray_store(arguments.path, cluster.storage, own);
+  }
   const node::HostAddresses hosts = resolve_names(cluster, own);
   bool has_mistakes = false;
   const FileFindings files = evident.empty() ? check_files(cluster, own) : check_files_of_found(cluster, evident);

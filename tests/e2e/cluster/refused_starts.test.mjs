@@ -101,6 +101,8 @@ it('if a relative storage.path would leave a store behind, and otherwise the wor
   const { code, stderr } = await run(inkmesh, ['node', '--config', moved], { cwd: single.folder });
   assert.equal(code, 2, stderr);
   const [line] = /path: ".*"/.exec(stderr);
+  const checked = await run(inkmesh, ['check', moved, '--node', only.id], { cwd: single.folder });
+  assert.deepEqual([checked.code, checked.stderr.includes(line)], [2, true], checked.stderr);
   await writeFile(moved, (await readFile(moved, 'utf8')).replace('path: data/{node}', line));
   await assertSameStore(moved, other);
 });
