@@ -54,7 +54,8 @@ struct NodeState {
   std::uint64_t agreed_list = 0;
   /// The hash of a list under which strokes may have been acknowledged here before the store was complete. 0: none.
   std::uint64_t acknowledged_under = 0;
-  bool was_reloaded = false;  ///< the list was changed before the node had met a peer
+  /// Peers may have this list although none is recorded: it was changed by a reload, or a process has ended with kFirstRunEntry set.
+  bool is_list_used = false;
 
   std::map<NodeId, KnownNode> nodes = {};  ///< including this one
 
@@ -64,6 +65,10 @@ struct NodeState {
     return !node(id).epoch.empty();
   }
   bool has_met_nobody() const;
+  /// Nothing can depend on the node's list yet, so an error in its first cluster file is easy to correct.
+  bool is_unused() const {
+    return has_met_nobody() && complete_for == 0 && cluster.value == 0 && !is_list_used;
+  }
   /// The nodes with KnownNode::has_removed_us.
   std::vector<NodeId> removed_by() const;
   /// The nodes that this one has met, that are not `listed`, and that have neither left nor been given up.
@@ -83,6 +88,8 @@ struct NodeState {
 
 /// The meta entry with the record. It grows with the node list, so kMetaBytesMax does not limit it.
 inline constexpr const char* kStateEntry = "state";
+/// Set before a process runs on an unused store, and emptied when it ends in order. A hanging disk may record none of the peers that it meets.
+inline constexpr const char* kFirstRunEntry = "first run";
 
 /// One line of text with a checksum.
 std::string encode_state(const NodeState& state);

@@ -390,6 +390,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   }
   if (wiring.on_store_opened != nullptr) wiring.on_store_opened(*store);
   StartState start = start_state(file, self, options, *store, stored);
+  const FirstRun first_run(*store, start.state);
   // A start with another node list is a start with the former one, and a reload.
   const ClusterConfig& config = start.former ? *start.former : file;
   const NodeSettings own = node_settings(config, self);

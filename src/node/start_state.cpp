@@ -127,4 +127,11 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
   return start;
 }
 
+FirstRun::~FirstRun() {
+  if (!is_first_) return;
+  const store::WriteOutcome outcome = store_.put_meta({{kFirstRunEntry, {}}});
+  if (outcome.result != store::WriteResult::ok)
+    log(Severity::warning, "the store has not recorded the end of this first run", {{"error", outcome.detail}});
+}
+
 }  // namespace inkmesh::node

@@ -33,4 +33,17 @@ void mark_restored(store::Store& store);
 StartState start_state(const ClusterConfig& file, const NodeId& self, const RunOptions& options, store::Store& store,
                        const StoreAtStart& stored);
 
+/// Empties kFirstRunEntry when the process stops or fails to start. It must outlive all other users of the store.
+class FirstRun {
+ public:
+  FirstRun(store::Store& store, const NodeState& at_start) : store_(store), is_first_(at_start.is_unused()) {}
+  FirstRun(const FirstRun&) = delete;
+  FirstRun& operator=(const FirstRun&) = delete;
+  ~FirstRun();
+
+ private:
+  store::Store& store_;
+  const bool is_first_;
+};
+
 }  // namespace inkmesh::node

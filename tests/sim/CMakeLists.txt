@@ -121,6 +121,9 @@ sim_run(sim liar_hang 992 1 --liar)
 sim_run(sim liar_clash 2364 1 --liar)
 # A removal waits for a hanging disk behind the stroke that it lists.
 sim_run(sim liar_own_stroke 4834 1 --liar)
+# A disk hangs from its node's first start, and the node crashes during a removal.
+sim_run(sim first_run 92622 1)
+sim_run(sim first_run_list_change 3066 1 --list-changes)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 

@@ -125,7 +125,7 @@ void RollingChange::give_file(NodeIndex node) {
   // A restart in place of a reload would go on without nodes that may have the only copies.
   const bool must_reload = options.list_change == ListChange::leave && options.changed_nodes >= options.ack &&
                            options.restart_per_mille == 0;
-  // A node that has met nobody would start without the old list. The change then stops and gives a remedy: see shorter_file_test.cpp.
+  // A node with an empty disk would start without the old list. The change then stops and gives a remedy: see shorter_file_test.cpp.
   const bool would_skip = options.list_change == ListChange::leave && each.state().has_met_nobody();
   const bool is_running = each.hello().has_value();  // a paused node may crash before it handles the reload
   if (options.by_reload && (would_skip ? !is_running : must_reload && !each.up()))

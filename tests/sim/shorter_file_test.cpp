@@ -78,14 +78,8 @@ TEST(ShorterFile, ANodeWithAnEmptyDiskDoesNotMakeTheOthersDropNodes) {
   EXPECT_TRUE(scene.converges(20_s));
 }
 
-TEST(ShorterFile, ANodeWhoseDiskHasHungSinceItsFirstStartCountsAsEmptyAndTheRemedyLosesNothing) {
+TEST(ShorterFile, ANodeWhoseDiskHasHungSinceItsFirstStartKeepsItsListAfterACrash) {
   World world(calm(5, 2, 2));
-  const auto give_file = [&world](const std::vector<NodeId>& list) {
-    for (NodeIndex node = 0; node < 5; ++node) {
-      if (node < list.size()) world.node(node).set_list(list);
-      world.node(node).reload(world.node(node).file_with(list));
-    }
-  };
   world.start();
   world.node(2).disk().hang(false);
   SimClient& author = world.client("author", 4);
@@ -93,16 +87,13 @@ TEST(ShorterFile, ANodeWhoseDiskHasHungSinceItsFirstStartCountsAsEmptyAndTheReme
     author.publish(drawing(number));
   world.run_for(5_s);
   ASSERT_EQ(world.checker().acks(), kDrawings);
-  give_file(kThree);
+  for (NodeIndex node = 0; node < 5; ++node) {
+    if (node < 3) world.node(node).set_list(kThree);
+    world.node(node).reload(world.node(node).file_with(kThree));
+  }
   world.node(2).crash(false);
   world.node(2).start();
-  world.run_for(10_s);
-  ASSERT_THAT(status(world, 0).list_change.skipped, ElementsAre("ws3"));
-
-  give_file(kFive);
-  EXPECT_EQ(world.converge(20_s, 100_ms).text, "");
-  give_file(kThree);
-  world.run_for(10_s);
+  world.run_for(15_s);
   for (NodeIndex node = 0; node < 5; ++node)
     EXPECT_EQ(status(world, node).list_change.stage, node < 3 ? Stage::none : Stage::left);
   world.check_end();

@@ -82,7 +82,7 @@ ListChange::Step ListChange::on_next_list() {
   is_dropped_ = false;
   has_told_ = true;
   tell_all();
-  if (state_->has_met_nobody()) state_.edit().was_reloaded = true;
+  if (state_->has_met_nobody()) state_.edit().is_list_used = true;
   // Peers may put the agreed list in force at any moment.
   const std::uint64_t agreed = std::exchange(state_.edit().agreed_list, 0);
   return cluster_.next() != nullptr && cluster_.next()->hash() == agreed ? Step::begin_move : Step::none;

@@ -56,7 +56,7 @@ NodeState convert_entries(const Meta& meta) {
     state.processes.push_back({epochs.substr(at, kEpochBytes), kNumberMax});  // where they ended is not known
   state.agreed_list = hash_in(entry_in(meta, "moving"));
   state.acknowledged_under = hash_in(entry_in(meta, "acknowledged"));
-  state.was_reloaded = !entry_in(meta, "reloaded").empty();
+  state.is_list_used = !entry_in(meta, "reloaded").empty();
   for (const auto& [name, value] : meta)
     convert_node_entry(name, value, state);
   return state;
@@ -89,12 +89,16 @@ NodeState load_state(const Meta& meta, const std::optional<ClusterConfig>& kept_
     state->require_resync(resync_reason(loss));
     forget_led_change(*state);
   }
+  if (state->is_unused() && !entry_in(meta, kFirstRunEntry).empty()) state->is_list_used = true;
   return std::move(*state);
 }
 
 /// If the record is ever lost, the outdated entries of an earlier release must not count again.
 std::vector<MetaEntry> entries_at_start(const NodeState& state) {
-  return {{kStateEntry, encode_state(state)}, {kOldEpochsEntry, {}}, {kCompleteMark, {}}};
+  return {{kStateEntry, encode_state(state)},
+          {kOldEpochsEntry, {}},
+          {kCompleteMark, {}},
+          {kFirstRunEntry, state.is_unused() ? "1" : ""}};
 }
 
 }  // namespace inkmesh

@@ -11,14 +11,9 @@ bool lists(const NodeList& list, const NodeId& node) {
   return std::find(list.nodes.begin(), list.nodes.end(), node) != list.nodes.end();
 }
 
-/// Nothing can depend on the node's list yet, so an error in its first cluster file is easy to correct.
-bool is_unused(const NodeState& state) {
-  return state.has_met_nobody() && state.complete_for == 0 && state.cluster.value == 0 && !state.was_reloaded;
-}
-
 /// A restart with another file is normally a reload, because removed nodes may have the only copies of strokes.
 bool keeps_list(const NodeState& state, const NodeList& file, bool has_moved) {
-  if (!state.list || is_unused(state)) return false;
+  if (!state.list || state.is_unused()) return false;
   if (!state.is_copy()) return true;
   // The list of a backup may be long out of date, and a copy at another address is meant to run without the other nodes.
   const auto is_removed = [&file](const NodeId& node) { return !lists(file, node); };

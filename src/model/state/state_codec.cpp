@@ -18,8 +18,8 @@ template <typename Struct, typename Visit>
 void for_fields(Struct& value, Visit& visit) {
   using Type = std::remove_const_t<Struct>;
   if constexpr (std::is_same_v<Type, NodeState>) {
-    auto& [cluster, address, complete_for, reason, processes, list, agreed, acknowledged, was_reloaded, nodes] = value;
-    visit(cluster, address, complete_for, reason, processes, list, agreed, acknowledged, was_reloaded, nodes);
+    auto& [cluster, address, complete_for, reason, processes, list, agreed, acknowledged, is_list_used, nodes] = value;
+    visit(cluster, address, complete_for, reason, processes, list, agreed, acknowledged, is_list_used, nodes);
   } else if constexpr (std::is_same_v<Type, KnownNode>) {
     auto& [entry, epoch, witnessed, has_left, has_removed_us, given_up] = value;
     visit(entry, epoch, witnessed, has_left, has_removed_us, given_up);

@@ -1,6 +1,8 @@
 // A node that cannot start tells why and what to do. After that remedy it has all its strokes.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import net from 'node:net';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { format4, unpack } from '../../compat/released.mjs';
@@ -75,6 +77,29 @@ it('with a wrong --node, although storage.path leads to the store of a listed no
   listed.start();
   await listed.ready();
 });
+
+for (const [how, keptPeers] of [['stops', []], ['finds its port in use', []], ['is killed', ['ws2', 'ws3']]]) {
+  it(`a mistyped first node list is ${keptPeers.length > 0 ? 'kept' : 'dropped'} if the node ${how}`, async (test) => {
+    const mistyped = await Cluster.create();
+    test.after(() => mistyped.stop());
+    const [first] = mistyped.nodes;
+    if (how === 'finds its port in use') {
+      const other = net.createServer().listen(first.meshPort, '127.0.0.1');
+      await once(other, 'listening');
+      const { code, stderr } = await run(inkmesh, ['node', '--config', mistyped.configFile, '--node', first.id]);
+      other.close();
+      assert.equal(code, 1, stderr);
+    } else {
+      first.start();
+      await until('the node runs', () => first.status());
+      await (how === 'stops' ? first.stop() : first.kill());
+    }
+    await mistyped.writeList([first]);
+    first.start();
+    const { peers } = await until('the node runs again', () => first.status());
+    assert.deepEqual(peers.map(({ id }) => id), keptPeers);
+  });
+}
 
 it('if a relative storage.path would leave a store behind, and otherwise the working directory does not matter', async (test) => {
   const single = await Cluster.start({ nodes: 1, settings: { storage: { path: 'data/{node}' } } });

@@ -52,7 +52,7 @@ TEST(NodeState, HasAllThatAnEarlierReleaseKept) {
   EXPECT_EQ(state.processes.at(1).epoch, "bbbbbbbb");
   EXPECT_EQ(state.agreed_list, 5U);
   EXPECT_EQ(state.acknowledged_under, 6U);
-  EXPECT_TRUE(state.was_reloaded);
+  EXPECT_TRUE(state.is_list_used);
   EXPECT_THAT(state.removed_by(), testing::ElementsAre("ws2"));
   EXPECT_THAT(state.unaccounted({"ws1"}), testing::ElementsAre("ws2"));
   EXPECT_EQ(format_address(state.node("ws2").entry.mesh.advertise), "b.example:2");
@@ -60,6 +60,15 @@ TEST(NodeState, HasAllThatAnEarlierReleaseKept) {
   EXPECT_TRUE(state.node("ws3").has_left);
   EXPECT_THAT(state.node("ws4").given_up.value(), testing::FieldsAre(99U, 12U, true));
   EXPECT_EQ(state.nodes.size(), 4U);
+}
+
+TEST(NodeState, IsUnusedOnlyWhileEachProcessEndsInOrder) {
+  Meta meta = after_start({});
+  EXPECT_FALSE(load_state(meta).is_unused());
+  Meta after_crash = after_start(meta);
+  meta[kFirstRunEntry] = after_crash[kFirstRunEntry] = "";
+  EXPECT_TRUE(load_state(meta).is_unused());
+  EXPECT_FALSE(load_state(after_crash).is_unused());
 }
 
 TEST(NodeState, AnOutdatedListOfAnEarlierReleaseIsIgnored) {

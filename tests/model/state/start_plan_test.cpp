@@ -49,7 +49,7 @@ struct Row {
 TEST(StartPlan, FollowsTheTable) {
   const NodeState member = member_of(kThree);
   const NodeState unused = with({}, [](NodeState& state) { state.list = kThree; });
-  const NodeState reloaded = with(unused, [](NodeState& state) { state.was_reloaded = true; });
+  const NodeState reloaded = with(unused, [](NodeState& state) { state.is_list_used = true; });
   const NodeState backup = with(member, [](NodeState& state) { state.require_resync(ResyncReason::restored); });
   const NodeState damaged = with(member, [](NodeState& state) { state.require_resync(ResyncReason::lost_records); });
   const NodeState listless = with(member, [](NodeState& state) { state.list.reset(); });
