@@ -183,6 +183,21 @@ TEST(ClusterId, EmptyDisksJoinAlthoughEachNodeHasOtherAddressesInItsFile) {
   EXPECT_THAT(ids(scene.world), ElementsAre(testing::SizeIs(16)));
 }
 
+TEST(OtherClusters, OneOfTheirNodesDoesNotMakeAnEmptyNodeThinkThatItRunsTwice) {
+  Members scene(3, false);
+  OtherCluster test(scene.world, Random(1));
+  test.start();
+  scene.world.run_for(5_s);
+  for (NodeIndex node = 0; node < 3; ++node)
+    scene.world.node(node).crash(true);
+  scene.world.lose_disk(2);
+  test.take_address(1, false);
+  scene.world.node(2).start();
+  scene.world.run_for(10_s);
+  EXPECT_THAT(status(scene.world, 2).refused, refuses(Reason::other_addresses));
+  EXPECT_EQ(status(scene.world, 2).superseded_by, "");
+}
+
 TEST(OtherClusters, AStoreOfAnotherClusterRunsOnALiveServer) {
   Members scene(3);
   OtherCluster test(scene.world, Random(1));

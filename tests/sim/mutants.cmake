@@ -111,6 +111,7 @@ foreach(pair
     follow_backup=ShorterFile.ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes
     confirm_own_copy=ClusterId.ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart
     trust_newcomers=OtherClusters.ATestNodeRunsAtALiveAddressAndItsFileHasAnotherOne
+    believe_one_stranger=OtherClusters.OneOfTheirNodesDoesNotMakeAnEmptyNodeThinkThatItRunsTwice
     repair_waits_for_removed=ShorterFile.AStrokeThatIsDamagedEverywhereDoesNotWaitForADeadNode
     wait_for_unlisted_damage=Orphans.ASearchIsRepeatedForDamageThatTheRepairsHadNoRoomFor
     forget_joining_holders=ListChange.AStrokeIsNotLostWhileANewNodeThatHasRunIsDown

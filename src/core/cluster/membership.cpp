@@ -57,7 +57,7 @@ void Membership::note_answer(NodeIx node, const Hello& hello) {
   }
   const bool accepts_us = hello.accepts == own_epoch_;
   const bool counts = accepts_us || (hello.accepts != kRemovedNode && identity_.has_authority(hello.profile));
-  rivals_.note_accepted(node, counts ? hello.accepts : Epoch());
+  rivals_.note_accepted(node, counts ? hello.accepts : Epoch(), identity_.must_wait(hello.profile));
   if (!is_peer(node, hello.epoch)) {
     const bool has_dialled = hello.epoch == peer.handshake.caller || accepts_us;
     if (identity_.must_wait(hello.profile)) return;

@@ -1,5 +1,8 @@
 #include "core/cluster/rivals.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "core/cluster/timing.h"
 
 namespace inkmesh::core {
@@ -52,7 +55,7 @@ void Rivals::check_duplicate(NodeIx node) {
 
 // ---- this process's rival -------------------------------------------------------------------------------------------
 
-void Rivals::note_accepted(NodeIx peer, const Epoch& accepts) {
+void Rivals::note_accepted(NodeIx peer, const Epoch& accepts, bool is_doubtful) {
   Verdicts& verdicts = verdicts_[peer];
   if (accepts == own_epoch_) verdicts.was_for_us = true;
   if (accepts == own_epoch_ || accepts.empty()) {
@@ -60,17 +63,22 @@ void Rivals::note_accepted(NodeIx peer, const Epoch& accepts) {
     return;
   }
   const MonotonicMs first_ms = verdicts.for_other ? verdicts.for_other->first_ms : turn_.ms();
-  verdicts.for_other = ForOther{accepts, first_ms, turn_.ms()};
+  verdicts.for_other = ForOther{accepts, first_ms, turn_.ms(), is_doubtful};
   // A peer that has not accepted this process yet names the one that ran as this node before.
   if (verdicts.was_for_us) rival_ = accepts;
 }
 
 /// Only the time between two answers counts. A peer that has named the previous process just after a restart may have died since.
 void Rivals::check_superseded(bool is_accepted) {
+  const std::vector<NodeIx>& peers = cluster_.peers();
+  const auto names_other = [this](NodeIx node) { return verdicts_[node].for_other.has_value(); };
+  const bool most_agree =
+      2 * static_cast<std::size_t>(std::count_if(peers.begin(), peers.end(), names_other)) > peers.size();
   const ForOther* longest = nullptr;
-  for (const NodeIx node : cluster_.peers()) {
+  for (const NodeIx node : peers) {
     const std::optional<ForOther>& answers = verdicts_[node].for_other;
-    if (answers && (longest == nullptr || answers->lasted_ms() > longest->lasted_ms())) longest = &*answers;
+    if (!answers || (answers->is_doubtful && !most_agree)) continue;
+    if (longest == nullptr || answers->lasted_ms() > longest->lasted_ms()) longest = &*answers;
   }
   if (longest != nullptr) {
     if (superseded_ || longest->lasted_ms() < kDuplicateAfterMs) return;

@@ -36,7 +36,8 @@ class Rivals {
   // ---- this process's rival -----------------------------------------------------------------------------------------
 
   /// The peer has answered that it accepts the frames of that epoch of this node. Empty: of none, or its answer does not count.
-  void note_accepted(NodeIx peer, const Epoch& accepts);
+  /// `is_doubtful`: it may belong to another cluster, so its answer counts only if most peers give such an answer.
+  void note_accepted(NodeIx peer, const Epoch& accepts, bool is_doubtful = false);
   /// The connection on which the peer has answered is lost.
   void note_disconnected(NodeIx peer) {
     verdicts_[peer].for_other.reset();
@@ -68,6 +69,7 @@ class Rivals {
     Epoch epoch;  ///< in the last one
     MonotonicMs first_ms = 0;
     MonotonicMs last_ms = 0;
+    bool is_doubtful = false;
 
     MonotonicMs lasted_ms() const {
       return last_ms - first_ms;
