@@ -238,16 +238,20 @@ TEST(OtherClusters, CopiesOfAllStoresBecomeAClusterOfTheirOwn) {
 }
 
 TEST(OtherClusters, AClusterThatNeverFormedAnswersAtALiveAddress) {
-  Members scene(3);
-  OtherCluster test(scene.world, Random(1));
-  test.world().node(1).set_absent(true);
-  test.start();
-  scene.world.node(2).crash(true);
-  test.take_address(2, false);
-  scene.world.run_for(8_s);
-  EXPECT_TRUE(status(scene.world, 0).ready) << "that its ws3 uses another ws1 does not concern the live one";
-  test.end();
-  EXPECT_TRUE(scene.holds());
+  for (const unsigned nodes : {3U, 5U}) {
+    Members scene(nodes);
+    OtherCluster test(scene.world, Random(1));
+    test.world().node(1).set_absent(true);
+    test.start();
+    for (NodeIndex node = 2; node < nodes; ++node) {
+      scene.world.node(node).crash(true);
+      test.take_address(node, false);
+    }
+    scene.world.run_for(8_s);
+    EXPECT_TRUE(status(scene.world, 0).ready) << "that its nodes use another ws1 does not concern the live one";
+    test.end();
+    EXPECT_TRUE(scene.holds());
+  }
 }
 
 TEST(OtherClusters, AProcessThatItsPeersDoNotFindAcknowledgesNothingAlone) {
