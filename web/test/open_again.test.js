@@ -232,3 +232,26 @@ test("after another person has logged in, a board opens without the first one's 
   assert.deepEqual([dataOf(await opening), dataOf(await client.open(CHANNEL))], [[], []]);
   client.close();
 });
+
+test('a copy names a bounded number of unfinished steps, and keeps those of authors who still draw', async () => {
+  const { client } = await open(CHANNEL, options);
+  await rest();
+  answer(network.last);
+  const strokes = [];
+  const draw = (author, op) => {
+    const seq = strokes.length + 1;
+    const data = { $shape: `s${seq}`, fields: {}, created: 1, step: [1, 5_000] };
+    strokes.push({ origin: 'ws1~a', seq, ts: seq, client: author, op, data });
+  };
+  for (let op = 1; op <= 1_500; op++) {
+    draw('ann', op);
+    draw(`guest${op}`, 1);
+  }
+  network.last.take({ type: 'strokes', channel: CHANNEL, strokes });
+  await rest();
+  client.emit('hidden');
+  await rest();
+  const authors = (await client._storage.copy(CHANNEL)).unfinished.map(([author]) => author);
+  client.close();
+  assert.deepEqual([authors.length, authors[0], ...authors.slice(-2)], [1_000, 'guest502', 'ann', 'guest1500']);
+});

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Editor, InkmeshClient } from '../packages/client/inkmesh.js';
-import { noteUnfinished } from '../packages/client/whole_steps.js';
 import { createClient, stroke } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
 import { CHANNEL, FakeRoom, seeded } from './support/fake_room.mjs';
@@ -336,16 +335,6 @@ test('a reader waits for a bounded number of one author’s steps', async () => 
   assert.equal(editor.shapes.size, 3);
   await take('strokes', { strokes: numbers.slice(1).map((number) => part(number, 1)) });
   assert.equal(editor.shapes.size, 3 + 129 + 128);
-});
-
-test('a copy names a bounded number of unfinished steps, and keeps those of authors who still draw', () => {
-  const unfinished = new Map();
-  const part = (client, op) =>
-    stroke('ws1~a', op, { client, op, data: { $shape: `s${op}`, fields: {}, created: 2, step: [1, 5_000] } });
-  for (let op = 1; op <= 3_000; op++) noteUnfinished(unfinished, [part('ann', op), part(`guest${op}`, 1)]);
-  assert.equal(unfinished.size, 1_000);
-  assert.deepEqual([...unfinished.keys()].slice(-2), ['ann', 'guest3000']);
-  assert.equal(unfinished.has('guest1'), false);
 });
 
 test('a page whose copy has a part of a step does not wait for that part', async () => {

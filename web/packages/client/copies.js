@@ -7,6 +7,7 @@ import { noteUnfinished } from './whole_steps.js';
 const COPY_MS = 2_000;
 const COPY_MS_EACH = 5; // for each stroke, because long copies cost more
 const COPY_LENGTH_MAX = 10_000_000; // characters. Larger drawings have no copy
+const UNFINISHED_MAX = 1_000; // authors with an unfinished step, in one copy
 
 /** Opens the drawings of one client with their copies in the browser, and keeps those up to date. */
 export class Copies {
@@ -86,7 +87,7 @@ export class Copies {
         cursor: subscription.cursor,
         strokes: drawing.content,
         owner: client._owner.id,
-        unfinished: unfinished.size ? [...unfinished] : undefined,
+        unfinished: [...unfinished].slice(-UNFINISHED_MAX),
       });
       const kept = !isOver && this.#isOwn && text.length <= COPY_LENGTH_MAX ? text : undefined;
       this.#saving = this.#storage.keepCopy(channel, kept).catch((error) => client.emit('copy_failed', error));

@@ -11,8 +11,6 @@ const SKIPPED_MS = 5_000; // she has sent later strokes, so a node has probably 
 const HELD_STROKES_MAX = 100_000;
 const OPEN_STEPS_MAX = 128; // twice the publishes that an outbox has on their way
 
-const UNFINISHED_MAX = 1_000; // authors in a copy. Those who have been silent for longest make room
-
 const WITHDRAWAL = /^step-(\d+)-(\d+)~replaced$/;
 
 /**
@@ -55,16 +53,15 @@ function stepOf(stroke) {
 /**
  * Follows which steps have arrived only in part. Others may replace that part, and a copy's strokes then do not show the step.
  *
- * @param {Map<string, number[]>} unfinished By client: the first op and the size of her last step.
+ * @param {Map<string, number[]>} unfinished By client: the first op and the size of her last step. The latest author comes last.
  * @param {Stroke[]} strokes
  */
 export function noteUnfinished(unfinished, strokes) {
   for (const stroke of strokes) {
-    const step = stepOf(stroke);
-    const [first, count] = step.length > 0 ? step : (unfinished.get(stroke.client) ?? []);
-    unfinished.delete(stroke.client);
-    if (stroke.op < first + count - 1) unfinished.set(stroke.client, [first, count]);
-    if (unfinished.size > UNFINISHED_MAX) unfinished.delete(unfinished.keys().next().value);
+    const { client, op } = stroke;
+    const [first, count] = [...stepOf(stroke), ...(unfinished.get(client) ?? [])];
+    unfinished.delete(client);
+    if (op < first + count - 1) unfinished.set(client, [first, count]);
   }
 }
 
