@@ -129,7 +129,14 @@ it('after his deletion of everything has been taken back, his undo adds nothing'
   await restore(hers, 'your street');
   await shows(his, TASK);
   for (const key of ['Control+z', 'Control+z', 'Control+Shift+z']) await his.keyboard.press(key);
-  await his.keyboard.press('Control+End');
+  // The editor learns of the browser's caret later, and may put it back if the key comes within milliseconds of an undo.
+  await until('his caret is at the end', async () => {
+    await his.keyboard.press('Control+End');
+    return his.evaluate(() => {
+      const { selection, doc } = globalThis.inkmesh.editor.state;
+      return selection.from === doc.content.size - 1;
+    });
+  });
   await his.keyboard.type('!');
   await shows(hers, TASK.replace('sentences.', 'sentences.!'));
 });
