@@ -1,7 +1,7 @@
 // A disk that /etc/fstab lists, and that is not mounted: nothing is written below its mount point. As root.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { inkmesh, temporaryFolder } from '../e2e/support/cluster.mjs';
@@ -62,6 +62,22 @@ describe('a disk that is not mounted', { skip: !mayMount && 'it needs root, moun
     await mount('--bind', point);
     await draw(await started(node), 'a');
     assert.deepEqual(await drawn(node), ['a']);
+  });
+
+  it('is not expected where the operator binds a folder to itself, in /etc/fstab or a mount unit', async (test) => {
+    const [listed, ofUnit] = ['listed', 'of_unit'].map((name) => path.join(folder, name));
+    await appendFile(path.join(folder, 'fstab'), `${listed}/ ${listed} none bind,nosuid 0 0\n`);
+    await succeeds('mount', '-t', 'tmpfs', 'tmpfs', '/etc/systemd/system');
+    test.after(() => succeeds('umount', '/etc/systemd/system'));
+    await writeFile('/etc/systemd/system/own.mount', `[Mount]\nWhere=${ofUnit}\nWhat=${ofUnit}\nOptions=bind,nosuid\n`);
+    for (const bound of [listed, ofUnit]) {
+      await mkdir(bound);
+      await succeeds('mount', '--bind', bound, bound);
+      test.after(() => succeeds('umount', '--lazy', bound));
+      const node = await started(await nodeIn(test, bound));
+      await draw(node, 'a');
+      assert.deepEqual(await drawn(node), ['a']);
+    }
   });
 
   it('gets no backup and no restored store', async (test) => {

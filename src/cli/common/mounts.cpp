@@ -17,18 +17,23 @@ namespace {
 
 std::vector<std::string> expected_mount_points() {
   std::vector<std::string> points;
-  const std::unique_ptr<FILE, int (*)(FILE*)> fstab(::setmntent("/etc/fstab", "re"), ::endmntent);
-  while (const mntent* const entry = fstab ? ::getmntent(fstab.get()) : nullptr) {
+  const auto expect = [&points](const std::filesystem::path& what, const std::filesystem::path& where) {
     // A folder is bound to itself only to give it other options.
-    if (std::string_view(entry->mnt_fsname) != entry->mnt_dir) points.emplace_back(entry->mnt_dir);
-  }
+    if (what / "" != where / "") points.push_back(where);
+  };
+  const std::unique_ptr<FILE, int (*)(FILE*)> fstab(::setmntent("/etc/fstab", "re"), ::endmntent);
+  while (const mntent* const entry = fstab ? ::getmntent(fstab.get()) : nullptr)
+    expect(entry->mnt_fsname, entry->mnt_dir);
   std::error_code has_no_units;
   for (const auto& unit : std::filesystem::directory_iterator("/etc/systemd/system", has_no_units)) {
     if (unit.path().extension() != ".mount") continue;
     std::ifstream file(unit.path());
+    std::string what, where;
     for (std::string line; std::getline(file, line);) {
-      if (starts_with(line, "Where=")) points.emplace_back(trim(line.substr(line.find('=') + 1)));
+      if (starts_with(line, "What=")) what = trim(line.substr(line.find('=') + 1));
+      if (starts_with(line, "Where=")) where = trim(line.substr(line.find('=') + 1));
     }
+    expect(what, where);
   }
   return points;
 }
